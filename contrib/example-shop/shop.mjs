@@ -1,17 +1,18 @@
 #!/usr/bin/env node
-/* A shop that takes the payment and confirms the order. The profile's `web.checkout = "http://localhost:9000/"`
- * leads buyers here:
+/* An example payment page that takes a payment and confirms the order. To send buyers here, set `web.checkout =
+ * "http://localhost:9000/"` in the profile, and run:
  *
  *     USHER=http://localhost:8000 USHER_KEY=usher_... node contrib/example-shop/shop.mjs 9000
  *
- * The key has the access `client` (docs/guides/http.md); a node of this machine without `users` needs none.
- * Behind a reverse proxy, set USHER_URL to the profile's `web.url`, so that buyers return to the public address. */
+ * The API key needs `client` access (docs/guides/http.md). A local node without `users` needs no key. Behind a reverse proxy, set
+ * USHER_URL to the profile's `web.url`, so that buyers return to the public address. */
 import { createServer } from "node:http";
 
 const usher = process.env.USHER ?? "http://localhost:8000", key = process.env.USHER_KEY;
 const publicUrl = process.env.USHER_URL ?? usher;
 
-/** @param {string} path @param {object} [body] @param {string} [once] sent twice, it has its effect once */
+/** Calls Usher's HTTP API and returns the JSON response. Throws if the request is rejected.
+ * @param {string} path @param {object} [body] @param {string} [once] The idempotency key, which makes retries safe. */
 async function ask(path, body, once) {
     const answer = await fetch(usher + path, { method: body ? "POST" : "GET", body: body && JSON.stringify(body), headers: {
         "Content-Type": "application/json", ...key && { Authorization: `Bearer ${key}` },
@@ -21,7 +22,7 @@ async function ask(path, body, once) {
     return json;
 }
 
-/** @param {unknown} value */
+/** Escapes a value for use in HTML. @param {unknown} value */
 const text = (value) => String(value).replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
 
 createServer(async (request, response) => {
@@ -30,7 +31,7 @@ createServer(async (request, response) => {
         const id = new URL(request.url ?? "/", usher).searchParams.get("order") ?? "";
         const order = await ask(`/v1/orders/${encodeURIComponent(id)}`);
         if (request.method === "POST") {
-            const paid = order.price; // here you ask your payment provider what has been paid for this order
+            const paid = order.price; // A real shop asks its payment provider how much was paid for this order.
             await ask("/v1/confirm", { order: id, price: paid }, `paid-${id}`);
             response.writeHead(303, { Location: `${publicUrl}/orders/${encodeURIComponent(id)}` }).end();
             return;
@@ -43,7 +44,7 @@ createServer(async (request, response) => {
         response.end(`<!doctype html><html lang="en"><title>Pay</title><meta name="viewport" content="width=device-width">
             <h1>${text(money.format(order.price / 10 ** digits))}</h1><p>${text(seats)}</p>
             <form method="post"><button>Pay</button></form>`);
-    } catch (error) { // of a payment that was taken: give it back
+    } catch (error) { // If the payment was already taken, a real shop must refund it here.
         const why = error instanceof Error ? error.message : error;
         response.writeHead(409).end(`<!doctype html><title>Payment failed</title><p>${text(why)}</p>`);
     }

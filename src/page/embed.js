@@ -1,10 +1,10 @@
-/* The seat map in a theatre's own site:
+/* Embeds the shop in a venue's own website:
  *
  *     <script src="https://tickets.example/embed.js"></script>
  *     <usher-seats event="1"></usher-seats>
  *
- * The element is a frame of the same page, as high as what it shows. Without `event` it shows the programme. What buyers
- * do arrives as the DOM events `usher-held`, `usher-checkout` and `usher-booked`, with order, seats and price in `detail`. */
+ * The element holds an iframe that resizes to fit its content. Without `event`, it shows the list of events. It reports the
+ * buyer's progress with the DOM events `usher-held`, `usher-checkout` and `usher-booked`, whose `detail` describes the order. */
 (() => {
     const script = document.currentScript;
     if (!(script instanceof HTMLScriptElement) || customElements.get("usher-seats")) return;
@@ -14,7 +14,7 @@
         static observedAttributes = ["event"];
         #frame = document.createElement("iframe");
 
-        /** @param {MessageEvent} message */
+        /** Handles a message from the iframe: a new height, or a step of the purchase. @param {MessageEvent} message */
         #hear = (message) => {
             if (message.source !== this.#frame.contentWindow || message.origin !== home.origin) return;
             const { usher, ...detail } = message.data ?? {};

@@ -1,10 +1,10 @@
-/* Asking the node. Every answer of the page's server is JSON; what it refuses becomes a Problem, with the
- * words for people and the seats that may be had instead. */
+/* The HTTP client of all pages. Responses are JSON. A rejected request throws a Problem, which holds a message for the user and
+ * any seats that the server suggests instead. */
 import { publicPath } from "./paths.js";
 
-/** What the server said no to (RFC 9457), or `code` OFFLINE when nobody answered. */
+/** An error response from the server (RFC 9457). `code` is OFFLINE if there was no response. */
 export class Problem extends Error {
-    /** @param {Record<string, any>} answer the problem's members */
+    /** @param {Record<string, any>} answer The JSON body of the error response. */
     constructor(answer) {
         super(answer.detail ?? answer.title ?? answer.code);
         this.name = "Problem";
@@ -18,51 +18,53 @@ export class Problem extends Error {
         this.rule = answer.rule;
         /** @type {string|undefined} */
         this.seat = answer.seat;
-        /** @type {string[]} seats, as words of a command, that would be granted */
+        /** Seats that the server suggests instead, in command syntax such as "C5=child". @type {string[]} */
         this.instead = answer.free_nearby ?? answer.possible ?? answer.alternative ?? [];
         /** @type {Record<string, any>} */
         this.answer = answer;
     }
 }
 
-// Another try may do better: no answer, a node that stops, a cluster that is electing its leader.
+// Errors that may be temporary, such as a lost connection, a node shutting down or a leader election.
 const PASSING = new Set(["OFFLINE", "BUSY", "NOQUORUM", "NOTREADY", "UNKNOWN"]);
 const PAUSES_MS = [200, 400, 800, 1500, 2500, 4000];
 
 /** @type {string|null} */
 let login = null;
-let skew = 0; // ms that the server's clock is ahead of this one
+let skew = 0; // How far the server's clock is ahead of the browser's, in ms.
 
-/** What time it is for the server, which ends holds by its own clock. */
+/** Returns the current time on the server's clock, which decides when holds expire. */
 export function serverTime() { return Date.now() + skew; }
 
-/** @param {string|null} date of an answer, in whole seconds */
+/** Estimates the clock skew from a response. The Date header has whole seconds, so small differences are ignored.
+ * @param {string|null} date The value of the Date header. */
 function setClock(date) {
     const ahead = date ? Date.parse(date) + 500 - Date.now() : 0;
     skew = Math.abs(ahead) > 1500 ? ahead : 0;
 }
 
-/** From now on every request carries this `Authorization`; null: none.
+/** Sets the Authorization header for all later requests. Pass null to send none.
  * @param {string|null} authorization */
 export function setLogin(authorization) { login = authorization; }
 
 /** @type {Set<(trying: boolean) => void>} */
 const watchers = new Set();
 
-/** Calls back when a request gets no answer and is tried again, and when one is answered again.
+/** Registers a callback that gets true when a request fails and is being retried, and false when the server responds again.
  * @param {(trying: boolean) => void} watcher */
 export function onTrouble(watcher) { watchers.add(watcher); }
 
-/** Reports to the watchers whether the node is unreachable. @param {boolean} trying */
+/** Notifies the registered callbacks of whether the node is unreachable. @param {boolean} trying */
 export function setTrouble(trying) { for (const watcher of watchers) watcher(trying); }
 
-/** A word that no other request has, for `key`. */
+/** Returns 128 random bits in hexadecimal, for use as an idempotency key or another unique ID. */
 export function newKey() {
     const bytes = crypto.getRandomValues(new Uint8Array(16));
     return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** @param {string} method @param {string} path @param {RequestInit} init */
+/** Sends a request once and returns the parsed response. Throws a Problem on failure.
+ * @param {string} method @param {string} path @param {RequestInit} init */
 async function once(method, path, init) {
     let response, text;
     try {
@@ -77,18 +79,19 @@ async function once(method, path, init) {
     let answer = null;
     try {
         answer = text ? JSON.parse(text) : null;
-    } catch { /* what stands between us and the node has answered */ }
+    } catch { /* The body is not JSON, so it probably comes from a proxy. */ }
     if (response.ok && (answer !== null || text === "")) return answer;
     throw new Problem({ code: response.status >= 500 ? "NOTREADY" : "INTERNAL", detail: response.statusText, ...answer,
         status: response.status });
 }
 
-/** Asks the node and returns its answer, or throws a Problem. Requests that change something carry a key, so that
- * one sent again when no answer came has its effect once; they and reads are tried for some ten seconds.
+/** Sends a request to the node and returns the parsed response, or throws a Problem. Temporary failures are retried for about ten
+ * seconds. Every POST carries an idempotency key, so a retry never applies a change twice.
  * @param {"GET"|"POST"} method
- * @param {string} path such as "/shop/events"
+ * @param {string} path For example, "/shop/events".
  * @param {object} [body]
- * @param {{ key?: string, signal?: AbortSignal, patient?: boolean }} [options] `patient` false: one try
+ * @param {{ key?: string, signal?: AbortSignal, patient?: boolean }} [options] `key` replaces the random idempotency key. Set
+ * `patient` to false to disable retries.
  * @returns {Promise<any>} */
 export async function request(method, path, body, options = {}) {
     /** @type {Record<string, string>} */
@@ -98,7 +101,7 @@ export async function request(method, path, body, options = {}) {
     if (method === "POST") headers["Idempotency-Key"] = options.key ?? newKey();
     /** @type {RequestInit} */
     const init = { headers, body: body && JSON.stringify(body), signal: options.signal,
-        credentials: login ? "omit" : "same-origin" }; // with its own login a browser asks for none
+        credentials: login ? "omit" : "same-origin" }; // "omit" stops the browser from opening its own login dialog.
     for (let tried = 0; ; tried++) {
         try {
             const answer = await once(method, path, init);
@@ -114,7 +117,8 @@ export async function request(method, path, body, options = {}) {
     }
 }
 
-/** A list of any length: one that was cut says where it goes on.
+/** Reads a paginated list until it ends or has at least `most` items. If a page is not the last one, its final item holds the
+ * cursor for the next page.
  * @param {(after?: string) => Promise<any[]>} readPage @param {number} [most]
  * @returns {Promise<any[]>} */
 export async function wholeList(readPage, most = 50000) {
@@ -130,7 +134,7 @@ export async function wholeList(readPage, most = 50000) {
     return all;
 }
 
-/** The same of an address. @param {string} path */
+/** Reads all pages of the list at `path`. @param {string} path */
 export function readAll(path) {
     return wholeList((after) => request("GET", after ? `${path}?after=${encodeURIComponent(after)}` : path));
 }

@@ -1,10 +1,12 @@
-/* Elements without markup: text is always a text node, so a name like "<script>" is shown and never run. */
+/* Helpers that build DOM elements without parsing HTML. Strings always become text nodes, so a name such as "<script>" is
+ * displayed and never executed. */
 
 /** @typedef {Node|string|number|null|undefined|false} Child */
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** @param {Element} element @param {Record<string, any>} attributes */
+/** Sets attributes on an element. Names that start with "on" add event listeners.
+ * @param {Element} element @param {Record<string, any>} attributes */
 function adorn(element, attributes) {
     for (const [name, value] of Object.entries(attributes)) {
         if (value === undefined || value === null || value === false) continue;
@@ -14,8 +16,8 @@ function adorn(element, attributes) {
     }
 }
 
-/** Makes an element: `h("button", { class: "primary", onclick: buy }, "Buy")`. An attribute that is null or false is
- * left out; `style` is not possible here (the page allows none): set `element.style.x`.
+/** Creates an HTML element: `h("button", { class: "primary", onclick: buy }, "Buy")`. Attributes that are null or false are
+ * omitted. The Content-Security-Policy forbids the `style` attribute, so set `element.style` instead.
  * @template {keyof HTMLElementTagNameMap} T
  * @param {T} tag
  * @param {Record<string, any>|null} [attributes]
@@ -28,7 +30,7 @@ export function h(tag, attributes, ...children) {
     return element;
 }
 
-/** The same for a part of a drawing.
+/** Creates an SVG element. The arguments are the same as for h().
  * @template {keyof SVGElementTagNameMap} T
  * @param {T} tag
  * @param {Record<string, any>} [attributes]
@@ -41,7 +43,8 @@ export function svg(tag, attributes, ...children) {
     return element;
 }
 
-/** @param {Element} parent @param {...(Child|Child[])} children */
+/** Appends children to an element, skipping null, undefined and false.
+ * @param {Element} parent @param {...(Child|Child[])} children */
 export function put(parent, ...children) {
     for (const child of children.flat()) {
         if (child !== null && child !== undefined && child !== false) {
@@ -51,21 +54,20 @@ export function put(parent, ...children) {
     return parent;
 }
 
-/** Puts these in place of all that is in the parent.
- * @param {Element} parent @param {...(Child|Child[])} children */
+/** Replaces all children of an element. @param {Element} parent @param {...(Child|Child[])} children */
 export function fill(parent, ...children) {
     parent.replaceChildren();
     return put(parent, ...children);
 }
 
-/** Sets an attribute, or takes it away: null and false.
+/** Sets an attribute, or removes it if the value is null or false.
  * @param {Element} element @param {string} name @param {string|number|boolean|null} value */
 export function mark(element, name, value) {
     if (value === null || value === false) element.removeAttribute(name);
     else element.setAttribute(name, value === true ? "" : String(value));
 }
 
-/** Says something to those who listen to the page, without moving them.
+/** Announces a message to screen readers through a live region, without moving the focus.
  * @param {string} text @param {"polite"|"assertive"} [how] */
 export function announce(text, how = "polite") {
     const id = `announce-${how}`;
@@ -74,7 +76,7 @@ export function announce(text, how = "polite") {
         region = h("div", { id, class: "unseen", "aria-live": how, role: how === "polite" ? "status" : "alert" });
         document.body.append(region);
     }
-    // A line of its own each time: the same text twice is told twice.
+    // Each message gets a new paragraph, so that screen readers also announce a repeated message.
     region.append(h("p", null, text));
     while (region.childElementCount > 3) region.firstElementChild?.remove();
 }

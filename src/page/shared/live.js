@@ -1,22 +1,24 @@
-/* Follows the changes of an event. A browser has six connections to a host for all its tabs, so the stream is closed while
- * the page is hidden and resumes after the last index.
+/* Streams the seat changes of an event. Browsers allow only six connections per host across all tabs, so the stream is closed
+ * while the page is hidden. It later resumes after the last log index received.
  *
- * A stream can fail without an error: a proxy may buffer it, or its node may hang. An idle stream therefore carries
- * heartbeats, and a silent one is reopened. As long as no stream delivers anything, the seats are polled. */
+ * A stream can fail without an error: a proxy may buffer it, or its node may hang. An idle stream therefore carries heartbeats,
+ * and a silent one is reopened. As long as no stream delivers anything, the seats are polled. */
 import { Problem, request, setTrouble } from "./api.js";
 import { publicPath } from "./paths.js";
 
-/** A seat's new status; or `count` places of an area that went from `was` to `status`.
+/** A change in availability: either `seat` has a new status, or `count` places in `area` changed from `was` to `status`.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string }} Change */
 
 const OPEN_MS = 4000; // A node sends the headers within 3 s.
-const SILENCE_MS = 13000; // Two heartbeats are missing by then.
+const SILENCE_MS = 13000; // After this much silence, two heartbeats have been missed.
 const POLL_MS = 15000;
-const PAUSE_MS = 1000; // Up to twice as much is added at random, so that browsers do not all reconnect at once.
+// The minimum delay before reconnecting. Random jitter makes it up to three times as long, so that browsers do not all reconnect
+// at once.
+const PAUSE_MS = 1000;
 
-/** Follows an event until close().
- * @param {string} path the event's path, such as "/shop/events/1"
- * @param {number} after the `index` of the state that is shown
+/** Reports the seat changes of an event to the callbacks in `on` until close() is called.
+ * @param {string} path The event's path, such as "/shop/events/1".
+ * @param {number} after The log index of the state that the page already shows.
  * @param {{ changed(changes: Change[], index: number): void, replaced(seats: any): void, removed?(): void }} on
  * @returns {{ close(): void }} */
 export function follow(path, after, on) {
@@ -28,12 +30,13 @@ export function follow(path, after, on) {
     let timer;
     let index = after, delivered = false;
 
-    /** Replaces the pending step. @param {number} ms @param {() => void} step */
+    /** Schedules `step` to run after `ms`, and cancels the step that was scheduled before.
+     * @param {number} ms @param {() => void} step */
     function schedule(ms, step) {
         clearTimeout(timer);
         timer = setTimeout(step, ms);
     }
-    /** @param {any} data a message of the stream, or the response of `seats` */
+    /** Passes an update to the matching callback. @param {any} data A stream message, or the response of `seats`. */
     function apply(data) {
         if (data.index) index = data.index;
         if (data.removed) {

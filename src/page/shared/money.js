@@ -5,7 +5,8 @@ import { locale } from "./text.js";
 /** @type {Map<string, Intl.NumberFormat>} */
 const formats = new Map();
 
-/** @param {string} currency @param {"symbol"|"name"} display @param {number} digits decimal places to show */
+/** Returns a cached number format for a currency.
+ * @param {string} currency @param {"symbol"|"name"} display @param {number} digits The number of decimal places to show. */
 function formatOf(currency, display, digits) {
     const key = `${locale()} ${currency} ${display} ${digits}`;
     let format = formats.get(key);
@@ -17,7 +18,8 @@ function formatOf(currency, display, digits) {
     return format;
 }
 
-/** The exponent never comes from the browser, which knows how many decimals are customary, not what ISO 4217 defines.
+/** Formats an amount given in minor units. The exponent comes from Usher's ISO 4217 table, because browsers know only how many
+ * decimal places are customary.
  * @param {number} minor @param {string|null|undefined} currency @param {"symbol"|"name"} display */
 function write(minor, currency, display) {
     if (!currency) return new Intl.NumberFormat(locale()).format(minor);
@@ -27,9 +29,9 @@ function write(minor, currency, display) {
 }
 
 /** Returns "€35.00" for 3500 EUR, or a plain number if there is no currency.
- * @param {number} minor in minor units @param {string|null} [currency] */
+ * @param {number} minor The amount in minor units. @param {string|null} [currency] */
 export function money(minor, currency) { return write(minor, currency, "symbol"); }
 
-/** Returns "35 euros", for labels that are read aloud.
+/** Returns an amount such as "35 euros", for screen readers.
  * @param {number} minor @param {string|null} [currency] */
 export function moneyInWords(minor, currency) { return write(minor, currency, "name"); }

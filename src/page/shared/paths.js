@@ -1,13 +1,13 @@
-/* A reverse proxy may serve the node under a sub-path such as /tickets. Code therefore writes the node's own paths, like
- * "/events/1", and converts them here. */
+/* A reverse proxy may serve the node under a sub-path such as /tickets. The rest of the code uses the node's own paths, such as
+ * "/events/1", and converts them with this module. */
 
 /** The sub-path without a trailing slash, or "". This module's URL is ROOT/page/shared/paths.js. */
 export const ROOT = new URL("../../", import.meta.url).pathname.slice(0, -1);
 
-/** Returns the path under which the browser reaches one of the node's paths. @param {string} path */
+/** Converts a path on the node to the path that the browser must request. @param {string} path */
 export const publicPath = (path) => ROOT + path;
 
-/** Returns the node's path for a path in the browser, without a trailing slash. @param {string} [path] */
+/** Converts a path in the browser to the path on the node, without a trailing slash. @param {string} [path] */
 export function nodePath(path = location.pathname) {
     return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path).replace(/\/$/, "");
 }

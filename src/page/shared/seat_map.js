@@ -1,8 +1,8 @@
-/* The live seat map: drawn, by touch, by keyboard and by ear. One tab stop leads into it; arrow keys go along the
- * rows as people sit, Shift with them to the next free seat, Home and End to a row's ends, Page up and down to other
- * sections, + and - zoom, 0 shows the whole house.
+/* The interactive seat map, which supports mouse, touch, keyboard and screen readers. The whole map is one tab stop. Arrow keys
+ * move between seats, and with Shift they skip to the next available seat. Home and End move to the ends of a row, Page Up and
+ * Page Down move between sections, + and - zoom, and 0 shows all seats.
  *
- * What a seat may be told by is never its colour alone: a taken one is small, a chosen one bears a tick. */
+ * A seat's state is never shown by color alone: unavailable seats are smaller, and selected seats have a check mark. */
 import { h } from "./dom.js";
 import { placeHouse } from "./map/house.js";
 import { createPicture } from "./map/paint.js";
@@ -13,28 +13,26 @@ import { say } from "./text.js";
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** @typedef {import("./map/house.js").Seat} HouseSeat */
 /** @typedef {import("./map/house.js").Area} Area */
-/** A seat as the page is asked about it: with `state`, "free" or what `taken` says, and whether it is selected, or the
- * customer's own.
+/** A seat as it is passed to the callbacks. `state` is "free" or the seat's value in `taken`. `mine` is true if the current
+ * customer holds the seat.
  * @typedef {HouseSeat & { state: string, selected: boolean, mine: boolean }} MapSeat */
-/**
- * @typedef {object} Options
+/** @typedef {object} Options
  * @property {Layout} layout
- * @property {Record<string, string>} taken the seats that are not free, by label
- * @property {(seat: MapSeat) => string} describe the seat's name for ear and pointer: "Row C, seat 4, stalls, 35 euros, free"
- * @property {(seat: MapSeat) => string} [hint] what the mouse's hint says, else the name
- * @property {(seat: MapSeat) => void} onSelect a seat was clicked, or Enter pressed on it
- * @property {(area: Area) => void} [onArea] an area without seats was clicked
- * @property {Set<string>} [selected] labels
- * @property {Set<string>} [mine] labels; they count as free for this customer
- * @property {(seat: MapSeat) => boolean} [canSelect] else what is free, selected or the customer's own
- * @property {string[]} [categories] in the order of their colours, else as the house has them
- * @property {string} [name] the map's name for the ear
- */
+ * @property {Record<string, string>} taken The state of every seat that is not available, by label.
+ * @property {(seat: MapSeat) => string} describe Returns a seat's accessible name, such as "Row C, seat 4, available".
+ * @property {(seat: MapSeat) => string} [hint] Returns a seat's tooltip. The default is the accessible name.
+ * @property {(seat: MapSeat) => void} onSelect Called when the user clicks a seat or presses Enter or Space on it.
+ * @property {(area: Area) => void} [onArea] Called when the user clicks a standing area.
+ * @property {Set<string>} [selected] The labels of the seats that are selected initially.
+ * @property {Set<string>} [mine] The labels of the customer's own seats, which are treated as available.
+ * @property {(seat: MapSeat) => boolean} [canSelect] By default, available and selected seats respond to clicks.
+ * @property {string[]} [categories] The order in which categories are assigned colors. The default is the chart's order.
+ * @property {string} [name] The accessible name of the map. */
 
-const CLICK_PX = 22; // a finger finds seats of this size; a smaller one brings the map nearer first
-const NUMBER_PX = 19; // numbers then have 9 px
-const SMALL_HOUSE = 1500; // seats: all of them can be heard at any time
-const ROWS_AT_ONCE = 12; // made per frame
+const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
+const NUMBER_PX = 19; // The smallest seat that shows its number. The digits are then 9 px high.
+const SMALL_HOUSE = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
+const ROWS_AT_ONCE = 12; // How many rows of a large map get their numbers and cells in one animation frame.
 
 /** @param {Options} options */
 export function createSeatMap(options) {

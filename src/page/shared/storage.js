@@ -1,11 +1,11 @@
-/* Web storage. A browser that blocks third-party cookies throws on any access to it in an embedded shop. The values then
- * last only until the next page loads. */
+/* Wraps localStorage and sessionStorage. In an embedded shop, a browser that blocks third-party cookies throws on any access to
+ * them. Values are then kept in memory until the next page load. */
 import { ROOT } from "./paths.js";
 
 /** @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
  *   removeItem(name: string): void }} Store */
 
-/** Keys include the sub-path, because all venues under one host name share the storage.
+/** Returns a store whose keys include the sub-path, because all venues under one host name share the same storage.
  * @param {"localStorage"|"sessionStorage"} kind @returns {Store} */
 function storeOf(kind) {
     try {

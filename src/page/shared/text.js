@@ -1,5 +1,6 @@
-/* The page's words, in the reader's language. A language is a module with an object of texts; English is what
- * others lack. `{name}` in a text is replaced; a text that depends on `count` has a form for each: one, other, ... */
+/* Translations. Each language is a module that exports a table of messages, and missing messages fall back to English. A message
+ * may contain placeholders such as `{name}`. A message that depends on `count` is an object with one entry per plural form
+ * (`one`, `other` and so on). */
 import { browserStore } from "./storage.js";
 
 /** @typedef {string|Record<string, string>} Text */
@@ -12,7 +13,8 @@ let plural = new Intl.PluralRules("en");
 
 const KEPT = "usher-language";
 
-/** @param {string[]} offered */
+/** Returns the offered language that best matches the user's saved choice or browser settings.
+ * @param {string[]} offered */
 function choose(offered) {
     const wanted = [browserStore.getItem(KEPT) ?? "", ...navigator.languages];
     for (const one of wanted) {
@@ -22,8 +24,8 @@ function choose(offered) {
     return offered[0] ?? "en";
 }
 
-/** Chooses among the languages that are offered and loads its words. `load` imports one; it is called for each
- * set of words: `await speak(["en", "de"], (language) => import(`./words/${language}.js`))`.
+/** Picks one of the offered languages and loads its messages. Each `load` function imports one message table: `await
+ * loadTranslations(["en", "de"], (language) => import(`./words/${language}.js`))`.
  * @param {string[]} offered
  * @param {...((language: string) => Promise<{ default: Words }>)} load */
 export async function speak(offered, ...load) {
@@ -36,22 +38,21 @@ export async function speak(offered, ...load) {
     for (const set of await Promise.all(own)) Object.assign(words, set.default);
 }
 
-/** The language of the page. */
+/** Returns the code of the page's language, such as "en". */
 export function language() { return chosen; }
 
-/** The same with the reader's country, as numbers and dates are written there: "en-GB". */
+/** Returns the locale for numbers and dates: the page's language with the user's region, such as "en-GB". */
 export function locale() {
     return navigator.languages.find((one) => one.toLowerCase().split("-")[0] === chosen) ?? chosen;
 }
 
-/** Reads the page in another language from now on.
- * @param {string} one */
+/** Saves the user's choice of language and reloads the page. @param {string} one */
 export function changeLanguage(one) {
     browserStore.setItem(KEPT, one);
     location.reload();
 }
 
-/** A text by its name. An unknown name is shown as it is.
+/** Returns the translated message for a key, with its placeholders filled in. An unknown key is returned unchanged.
  * @param {string} name
  * @param {Record<string, string|number>} [values]
  * @returns {string} */

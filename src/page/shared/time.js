@@ -1,11 +1,11 @@
 /* Formats times. The server resolves an event's start and its UTC offset, because browsers differ in the date formats
  * that they parse, and their time zone data may be out of date. */
 
-/** A moment, with the offset from UTC (in ms) at which it is shown, if the server knows one.
+/** A point in time. If the server supplied `offset`, the time is displayed at that offset from UTC, in ms.
  * @typedef {Date & { offset?: number }} Moment */
 /** @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 
-// Every browser must parse this form. It is used when the response is from an older node, which sends no `starts_at`.
+// The date format that all browsers must support. It is needed for older nodes, which do not send `starts_at`.
 const STANDARD_FORM = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{3})?)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Returns when an event starts, or null if it has no valid start. @param {TimedEvent} event @returns {Moment|null} */
@@ -18,7 +18,8 @@ export function startOf(event) {
 /** @type {Map<string, Intl.DateTimeFormat>} */
 const formats = new Map();
 
-/** @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
+/** Returns a cached date format for a locale and a time zone.
+ * @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
 function formatOf(locale, options, timeZone) {
     const key = JSON.stringify([locale, options, timeZone]);
     let format = formats.get(key);

@@ -1,18 +1,20 @@
-/* How long a hold lasts still. It asks in time whether more is needed, and tells who listens at the minutes that matter. */
+/* The countdown for a hold. Shortly before the hold expires, it offers an extension. It also announces the remaining time to
+ * screen readers. */
 import { Problem, serverTime } from "../shared/api.js";
 import { announce, h } from "../shared/dom.js";
 import { say } from "../shared/text.js";
 
-const ASK_MS = 120000; // before the end; with a short hold in its last third
+const ASK_MS = 120000; // An extension is offered this long before expiry, or in the last third of a shorter hold.
 const TOLD_S = [300, 60];
 
-/** @param {number} ms */
+/** Formats a duration as minutes and seconds, such as "9:05". @param {number} ms */
 function clock(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000));
     return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }
 
-/** Counts down to `expires_at`.
+/** Creates a countdown, which starts when set() is called. `on.extend` requests more time and must call set() with the new
+ * expiry. `on.ended` is called when the time runs out.
  * @param {{ extend(): Promise<void>, ended(): void }} on */
 export function createCountdown(on) {
     const left = h("strong", { class: "clock" });
@@ -34,7 +36,7 @@ export function createCountdown(on) {
             if (!(error instanceof Problem)) throw error;
         }
         more.disabled = false;
-        final = end <= before + 1000; // the theatre's rules give no more
+        final = end <= before + 1000; // The venue's policy did not allow an extension.
         if (final) {
             question.firstElementChild?.replaceChildren(say("more-time-no"));
             more.hidden = true;
@@ -63,7 +65,7 @@ export function createCountdown(on) {
     }
     return {
         element, question, stop,
-        /** @param {number|null} expires null: nothing is held */
+        /** Starts or updates the countdown. @param {number|null} expires The hold's expiry in Unix ms, or null to stop. */
         set(expires) {
             if (!expires) return stop();
             if (expires !== end) {

@@ -1,14 +1,14 @@
-/* What stands round every view: the theatre's name, the languages, the imprint, and a calm word when no answer comes. */
+/* The layout that all shop pages share: the header, the footer, and a banner that appears when the server is unreachable. */
 import { onTrouble } from "../shared/api.js";
 import { h, put } from "../shared/dom.js";
 import { changeLanguage, language, say } from "../shared/text.js";
 import { publicPath } from "../shared/paths.js";
 import { ownLink } from "./order/own_link.js";
 
-/** Does another site show the page, by embed.js? */
+/** True if the shop runs in an iframe on another site (see embed.js). */
 export const embedded = window.parent !== window;
 
-/** Tells the site around, if there is one. @param {string} type @param {object} [detail] */
+/** Posts a message to the embedding site, if there is one. @param {string} type @param {object} [detail] */
 export function tellSite(type, detail = {}) {
     if (embedded) window.parent.postMessage({ usher: type, ...detail }, "*");
 }
@@ -36,8 +36,9 @@ function footer(settings) {
         languages.length > 1 ? choice : null);
 }
 
-/** A line that appears while the node does not answer. Another node has the same seats and orders.
- * @param {string[]} nodes addresses of others */
+/** Creates the banner that is shown while the node is unreachable. After four seconds it adds a link to another node, which has
+ * the same seats and orders.
+ * @param {string[]} nodes The URLs of the other nodes. */
 function troubleLine(nodes) {
     const others = h("span", { class: "line" });
     const line = h("div", { class: "trouble no-print", role: "status", hidden: true }, h("span", null, say("trouble")), others);
@@ -58,7 +59,7 @@ function troubleLine(nodes) {
     return line;
 }
 
-/** Puts the frame into the page and returns where the view goes.
+/** Renders the shared layout and returns the <main> element for the page's content.
  * @param {import("./main.js").Settings} settings */
 export function frame(settings) {
     const main = h("main", { id: "main", "aria-busy": "true" });

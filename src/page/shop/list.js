@@ -1,4 +1,4 @@
-/* The programme: what is on, when, from what price, and how much is left. */
+/* The shop's list of events, with each event's date, lowest price and availability. */
 import { readAll, request } from "../shared/api.js";
 import { fill, h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
@@ -9,14 +9,14 @@ import { freeOf, isOver, timeOf, titleOf } from "./what.js";
 
 /** @typedef {import("./what.js").ShopEvent} ShopEvent */
 
-/** The day as a theatre's poster has it. @param {ShopEvent} event */
+/** Returns the date badge of an event: weekday, day and month. @param {ShopEvent} event */
 function dayOf(event) {
     if (!startOf(event)) return h("span", { class: "day" });
     return h("span", { class: "day" }, h("span", null, timeOf(event, { weekday: "short" })), " ",
         h("strong", null, timeOf(event, { day: "numeric" })), " ", h("span", null, timeOf(event, { month: "short" })));
 }
 
-/** @param {ShopEvent} event */
+/** Returns the availability label of an event, such as "Sold out" or "Only 3 left". @param {ShopEvent} event */
 function leftOf(event) {
     const free = freeOf(event);
     const all = free + event.counts.held + event.counts.booked;
@@ -38,20 +38,21 @@ function entry(event) {
     return { item, event, price };
 }
 
-/** Asks for prices once the entry is seen: a theatre may have hundreds of events.
+/** Loads each event's price when its entry scrolls into view, because a venue may have hundreds of events.
  * @param {ReturnType<typeof entry>[]} entries */
 function priceWhenSeen(entries) {
     const watcher = new IntersectionObserver((seen) => {
         for (const { target } of seen.filter((one) => one.isIntersecting)) {
             watcher.unobserve(target);
             const one = entries.find((candidate) => candidate.item === target);
-            if (one) priceOf(one).catch(() => { /* the event's own page shows it */ });
+            if (one) priceOf(one).catch(() => { /* The price is optional here. The event's page also shows it. */ });
         }
     }, { rootMargin: "200px" });
     for (const { item } of entries) watcher.observe(item);
 }
 
-/** @param {ReturnType<typeof entry>} entry */
+/** Fetches an event's prices and shows the lowest full price in its list entry.
+ * @param {ReturnType<typeof entry>} entry */
 async function priceOf({ event, price }) {
     /** @type {ShopEvent} */
     const whole = await request("GET", `/shop/events/${encodeURIComponent(event.event)}`);
@@ -62,7 +63,8 @@ async function priceOf({ event, price }) {
     }
 }
 
-/** The buyer's own orders that matter still. @param {import("./what.js").Order[]} orders @param {ShopEvent[]} events */
+/** Returns a section with the buyer's held and booked orders, or null if there are none.
+ * @param {import("./what.js").Order[]} orders @param {ShopEvent[]} events */
 function ownOrders(orders, events) {
     const live = orders.filter((order) => order.status === "booked" || order.status === "held");
     if (live.length === 0) return null;

@@ -1,5 +1,5 @@
-/* What buyers see: /, /events/ID and /orders/ID. Each is a page of its own, so that going back, a reload and a link
- * sent to somebody do what people expect. */
+/* The entry point of the shop, which serves /, /events/ID and /orders/ID. Each of them is a full page load, so the Back button,
+ * reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { say, speak } from "../shared/text.js";
@@ -10,11 +10,11 @@ import { showList } from "./list.js";
 import { showOrder } from "./order/order.js";
 import { setZone } from "./what.js";
 
-/** The answer of /shop/settings.
+/** The response of /shop/settings.
  * @typedef {{ name: string|null, logo?: string|null, imprint?: string|null, checkout?: string|null, languages?: string[],
  *   time_zone?: string|null, nodes?: string[] }} Settings */
 
-/** @param {HTMLElement} main @param {Settings} settings */
+/** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
     const [, room, id] = nodePath().split("/").map(decodeURIComponent);
     if (room === "events" && id) await showEvent(main, settings, id);
@@ -22,7 +22,7 @@ async function show(main, settings) {
     else await showList(main, settings);
 }
 
-/** @param {HTMLElement} main @param {unknown} error */
+/** Replaces the page's content with an error message. @param {HTMLElement} main @param {unknown} error */
 function showFault(main, error) {
     if (!(error instanceof Problem)) console.error(error);
     const gone = error instanceof Problem && error.code === "NOTFOUND";

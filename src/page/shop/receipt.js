@@ -1,10 +1,11 @@
-/* What it costs: every line as the node sums it up, fees among them. */
+/* The price breakdown of an order, with the ticket lines and fees that the node calculated. */
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
 import { say } from "../shared/text.js";
 import { categoryName, typeName } from "./what.js";
 
-/** @param {import("./what.js").Line} line */
+/** Returns the label of a receipt line, such as "2 × Stalls, Student" or "Booking fee".
+ * @param {import("./what.js").Line} line */
 function textOf(line) {
     if (line.text) return line.text === "adjustment" ? say("adjustment") : line.text;
     return `${line.count} × ${[categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean).join(", ")}`;

@@ -1,10 +1,10 @@
-/* Words for events and places, from what the theatre has written into its events, charts and prices. */
+/* Display names, times and prices for the shop, derived from the venue's events, seating charts and price lists. */
 import { serverTime } from "../shared/api.js";
 import { money, moneyInWords } from "../shared/money.js";
 import { locale, say } from "../shared/text.js";
 import { formatTime, startOf } from "../shared/time.js";
 
-/** An event as the command `event` answers, with its prices.
+/** The response of the `event` command, plus the event's prices.
  * @typedef {{ event: string, status: string, attributes: Record<string, any>, currency: string|null,
  *   starts_at?: number, utc_offset_ms?: number,
  *   counts: Record<string, number>, area_counts?: { free: number }, categories?: string[],
@@ -20,13 +20,15 @@ import { formatTime, startOf } from "../shared/time.js";
 /** @type {string|undefined} */
 let zone;
 
-/** Times of events that name no zone of their own are those of the theatre. @param {string|null} [one] */
+/** Sets the venue's time zone, which applies to events that do not have their own.
+ * @param {string|null} [one] */
 export function setZone(one) { zone = one ?? undefined; }
 
 /** @param {{ event: string, attributes?: Record<string, any> }} event */
 export const titleOf = (event) => String(event.attributes?.title ?? say("event-name", { event: event.event }));
 
-/** When it begins, in the zone of the event or of the theatre: "Friday, 8 January 2027 at 19:30", or as `how` says.
+/** Formats an event's start in its own time zone, or else in the venue's. The default format is "Friday, 8 January 2027 at
+ * 19:30".
  * @param {ShopEvent} event @param {Intl.DateTimeFormatOptions} [how] */
 export function timeOf(event, how = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric",
     minute: "2-digit" }) {
@@ -35,47 +37,49 @@ export function timeOf(event, how = { weekday: "long", day: "numeric", month: "l
     return formatTime(start, locale(), how, event.starts_at === undefined ? own ?? zone : zone);
 }
 
-const LASTS_MS = 3 * 3600 * 1000; // unless the event says its `duration` in minutes
+const LASTS_MS = 3 * 3600 * 1000; // The assumed length of an event that has no `duration` attribute (in minutes).
 
-/** Has it ended? @param {ShopEvent} event */
+/** Returns whether an event has ended. @param {ShopEvent} event */
 export function isOver(event) {
     const start = startOf(event), minutes = Number(event.attributes?.duration);
     return start !== null && start.getTime() + (minutes > 0 ? minutes * 60000 : LASTS_MS) < serverTime();
 }
 
-/** Places of an event that nobody has. @param {ShopEvent} event */
+/** Returns the number of available seats and standing places of an event. @param {ShopEvent} event */
 export const freeOf = (event) => (event.counts.free ?? 0) + (event.area_counts?.free ?? 0);
 
-/** A category as people read it. @param {string} category */
+/** Returns the display name of a price category. @param {string} category */
 export function categoryName(category) {
     return category === "default" ? say("category-default") : category.charAt(0).toLocaleUpperCase() + category.slice(1);
 }
 
-/** A ticket type as people read it; null: the usual one. @param {string|null|undefined} type */
+/** Returns the display name of a ticket type. Null means full price. @param {string|null|undefined} type */
 export function typeName(type) {
     const known = say(`type-${type ?? "usual"}`);
     return known === `type-${type}` ? categoryName(String(type)) : known;
 }
 
-/** What one ticket costs, or undefined where the theatre has no price for it.
+/** Returns the price of one ticket in minor units, or undefined if the venue has not set one.
  * @param {Prices|undefined} prices @param {string} category @param {string|null} [type] */
 export function priceOf(prices, category, type = null) {
     const same = prices?.prices.filter((one) => one.category === category) ?? [];
     return same.find((one) => one.type === type)?.price ?? (type === null ? same[0]?.price : undefined);
 }
 
-/** The ticket types of a category, the usual one (null) first. @param {Prices|undefined} prices @param {string} category */
+/** Returns the ticket types of a category. Full price (null) comes first.
+ * @param {Prices|undefined} prices @param {string} category */
 export function typesOf(prices, category) {
     return prices?.prices.filter((one) => one.category === category).map((one) => one.type) ?? [];
 }
 
-/** Where a seat is: "Row C, seat 4" or "Table 2, seat 3".
+/** Returns a seat's display name, such as "Row C, seat 4" or "Table 2, seat 3".
  * @param {import("../shared/map/house.js").Seat} seat */
 export function placeName(seat) {
     return say(seat.table ? "seat-at-table" : "seat-in-row", { row: seat.row.name, seat: seat.number, table: seat.table ?? "" });
 }
 
-/** The seat's whole name, for the ear: "Row C, seat 4, stalls, 35 euros, free".
+/** Returns a seat's full description, such as "Row C, seat 4, Stalls, 35 euros, available". If `spoken` is false, the price has a
+ * currency symbol instead.
  * @param {import("../shared/seat_map.js").MapSeat} seat @param {Prices|undefined} prices @param {boolean} [spoken] */
 export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);

@@ -1,28 +1,30 @@
-/* Who is at the counter. Where the profile has no users, whoever sits at the node's machine is admin and nobody has to
- * log in. Else a name and password, or a key, goes with every request; it ends with the tab, or on a phone at the
- * door the next morning. */
+/* Staff login. If the profile has no users, requests from the node's own machine have admin access and need no login. Otherwise
+ * every request carries a username and password, or an API key. The login lasts until the tab is closed, or until 5 a.m. on a
+ * device in check-in mode. */
 import { request, setLogin } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { publicPath } from "../shared/paths.js";
 import { browserStore, tabStore } from "../shared/storage.js";
 
 /** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[] }} User */
-/** What a phone at the door keeps: a ticket's link opens a new tab, which knows nothing of this one.
+/** The check-in session of a device at the door. It is kept in localStorage, because each scanned ticket opens a new tab that
+ * does not share this tab's sessionStorage.
  * @typedef {{ event: string, door: string, login: string|null, until: number }} Duty */
 
 const KEPT = "usher-staff", DUTY = "usher-door";
 
-/** @returns {Duty|null} */
+/** Returns this device's check-in session, or null if there is none or it has expired. @returns {Duty|null} */
 export function readDuty() {
     try {
         const duty = JSON.parse(browserStore.getItem(DUTY) ?? "null");
         if (duty?.until > Date.now()) return duty;
-    } catch { /* of another version */ }
+    } catch { /* The stored value is unreadable, so it is discarded. */ }
     browserStore.removeItem(DUTY);
     return null;
 }
 
-/** @param {Omit<Duty, "login"|"until">|null} duty null: it is over */
+/** Starts a check-in session that lasts until the next 5 a.m. Pass null to end the session.
+ * @param {Omit<Duty, "login"|"until">|null} duty */
 export function writeDuty(duty) {
     const until = new Date();
     until.setHours(until.getHours() < 5 ? 5 : 29, 0, 0, 0);
@@ -37,15 +39,17 @@ export function logOut() {
     location.assign(publicPath("/staff"));
 }
 
-/** @param {string} name @param {string} secret */
+/** Returns the Authorization header for a username and password, or for an API key without a username.
+ * @param {string} name @param {string} secret */
 function headerOf(name, secret) {
     if (!name && secret.startsWith("usher_")) return `Bearer ${secret}`;
     const bytes = new TextEncoder().encode(`${name}:${secret}`);
     return `Basic ${btoa(String.fromCharCode(...bytes))}`;
 }
 
-/** Asked apart from all else: a browser would open a login window of its own at a refusal.
- * @param {string} login @returns {Promise<User|string>} who it is, or what is wrong */
+/** Checks credentials and returns the user, or an error message. The request omits the browser's own credentials, so that a 401
+ * response does not open the browser's login dialog.
+ * @param {string} login @returns {Promise<User|string>} */
 async function tryLogin(login) {
     const response = await fetch(publicPath("/v1/whoami"), { method: "POST", body: "{}", credentials: "omit",
         headers: { "Content-Type": "application/json", Authorization: login } }).catch(() => null);
@@ -59,7 +63,8 @@ async function tryLogin(login) {
 /** @param {User} user */
 const staffMay = (user) => user.access === "operator" || user.access === "admin";
 
-/** Who is logged in; null: nobody who may see this page. @returns {Promise<User|null>} */
+/** Returns the logged-in user, or null if the visitor does not have staff access.
+ * @returns {Promise<User|null>} */
 export async function currentUser() {
     const login = tabStore.getItem(KEPT) ?? readDuty()?.login ?? null;
     if (login) {
@@ -74,7 +79,8 @@ export async function currentUser() {
     return staffMay(user) ? user : null;
 }
 
-/** The form that stands in the page's place until somebody has logged in. @param {string} theatre */
+/** Returns the login form, which is shown instead of the box office until the user has logged in.
+ * @param {string} theatre */
 export function loginForm(theatre) {
     const fault = h("p", { class: "fault", id: "login-fault", role: "alert" });
     const name = h("input", { name: "name", autocomplete: "username", autocapitalize: "none", spellcheck: "false",

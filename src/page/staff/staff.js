@@ -1,4 +1,4 @@
-/* The box office: who is logged in, which view an address means, and the bar above them all. */
+/* The entry point of the box office. It checks the login, routes URLs to views, and renders the navigation bar. */
 import { onTrouble, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
 import { speak } from "../shared/text.js";
@@ -9,9 +9,9 @@ import { go } from "./parts/go.js";
 import { problemBox } from "./parts/problem.js";
 
 /** @typedef {import("./login.js").User} User */
-/** What a view is given. `params` are the address's own parts.
+/** The argument of a view's open() function. `params` holds the path segments that the route captured.
  * @typedef {{ params: string[], query: URLSearchParams, user: User, theatre: string }} Context */
-/** What a view is: `close` ends what it follows.
+/** An open view. `close` stops its timers and streams.
  * @typedef {{ title: string, element: HTMLElement, close?: () => void, wide?: boolean }} View */
 /** @typedef {{ open(context: Context): Promise<View> }} ViewModule */
 
@@ -30,7 +30,7 @@ const ROUTES = [
     [/^\/staff\/cluster$/, () => import("./views/cluster.js")],
 ];
 
-/** @type {[string, string, boolean][]} address, name, for admins only */
+/** The navigation links: path, label, and whether only admins see the link. @type {[string, string, boolean][]} */
 const PLACES = [["/staff", "Events", false], ["/staff/orders", "Orders", false], ["/staff/door", "Door", false],
     ["/staff/new", "New event", false], ["/staff/rules", "Rules", true], ["/staff/cluster", "Cluster", false]];
 
@@ -39,7 +39,8 @@ const main = h("main", { id: "main", tabindex: -1 });
 let current = null;
 let turn = 0;
 
-/** @param {User} user @param {string} theatre */
+/** Returns the top bar, with the navigation links, the logout button and the connection warning.
+ * @param {User} user @param {string} theatre */
 function bar(user, theatre) {
     const links = PLACES.filter(([, , admin]) => !admin || user.access === "admin")
         .map(([href, name]) => h("a", { href: publicPath(href) }, name));
@@ -65,7 +66,8 @@ function markPlace() {
     }
 }
 
-/** @param {User} user @param {string} theatre @returns {Promise<View>} */
+/** Loads and opens the view that matches the current URL.
+ * @param {User} user @param {string} theatre @returns {Promise<View>} */
 async function viewHere(user, theatre) {
     for (const [pattern, load] of ROUTES) {
         const found = pattern.exec(nodePath());
@@ -78,7 +80,8 @@ async function viewHere(user, theatre) {
         h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
 }
 
-/** @param {User} user @param {string} theatre @param {boolean} first */
+/** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is discarded.
+ * @param {User} user @param {string} theatre @param {boolean} first */
 async function show(user, theatre, first) {
     const mine = ++turn;
     markPlace();
@@ -107,7 +110,8 @@ async function show(user, theatre, first) {
     announce(view.title);
 }
 
-/** Links within the box office change the view, and no more. @param {MouseEvent} event */
+/** Handles clicks on links within the box office by switching the view without a page load.
+ * @param {MouseEvent} event */
 function follow(event) {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     if (!link || event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey

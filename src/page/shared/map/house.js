@@ -1,12 +1,13 @@
-/* Where everything stands: from a chart's rows to places on a plane, in seat widths, with the stage, the rows'
- * and sections' names. A plan with coordinates is taken as it is; without them rows are bent gently round the stage. */
+/* Computes the geometry of a seat map: the positions of seats, tables, sections, standing areas and the stage. Distances are in
+ * seat widths. If the chart has coordinates, they are used unchanged. Otherwise the rows are laid out in a gentle curve around
+ * the stage. */
 
 /** @typedef {{ seat: string, category: string, x: number, y: number, accessible?: boolean, companion?: boolean,
  *   restricted?: boolean, table?: string, aisle_after?: boolean }} LayoutSeat */
 /** @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
 /** @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
  *   coordinates: boolean }} Layout */
-/** A seat on the plane; `turn` is how far it is turned, in radians.
+/** A seat with its position on the map. `turn` is its rotation in radians.
  * @typedef {LayoutSeat & { label: string, number: string, row: Row, x: number, y: number, turn: number }} Seat */
 /** @typedef {{ name: string, section: string, seats: Seat[], index: number }} Row */
 /** @typedef {{ left: number, top: number, right: number, bottom: number }} Box */
@@ -15,11 +16,11 @@
 /** @typedef {{ x: number, y: number, radius: number, name: string }} Table */
 /** @typedef {Box & { turned: boolean }} Stage */
 
-const ROW_PITCH = 1.2; // from row to row, where the plan does not say
+const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
 const SECTION_GAP = 2.4;
-const BEND = 0.055; // how far a row's ends come forward, as a part of half its width
+const BEND = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
-/** The number on the seat: its label without the names of section and row.
+/** Returns the number shown on a seat, which is its label without the section and row prefixes.
  * @param {string} label @param {string} row @param {string} section */
 function numberOf(label, row, section) {
     let rest = label;
@@ -31,7 +32,8 @@ function numberOf(label, row, section) {
     return rest;
 }
 
-/** @param {Iterable<{ x: number, y: number }>} points @param {number} [room] @returns {Box} */
+/** Returns the bounding box of some points, padded on every side.
+ * @param {Iterable<{ x: number, y: number }>} points @param {number} [room] @returns {Box} */
 export function boxOf(points, room = 0.5) {
     const box = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
     for (const { x, y } of points) {
@@ -43,7 +45,7 @@ export function boxOf(points, room = 0.5) {
     return box.left > box.right ? { left: 0, top: 0, right: 1, bottom: 1 } : box;
 }
 
-/** The rows by section, in the order in which they are listed. @param {Row[]} rows @returns {Row[][]} */
+/** Groups rows by section, keeping the order of the chart. @param {Row[]} rows @returns {Row[][]} */
 function sectionsOf(rows) {
     /** @type {Map<string, Row[]>} */
     const sections = new Map();
@@ -54,14 +56,15 @@ function sectionsOf(rows) {
     return [...sections.values()];
 }
 
-/** Blocks that lie side by side have rows of the same names: left, centre, right.
+/** Guesses whether two sections are side by side (left, center, right), based on whether most of their row names match.
  * @param {Row[]} a @param {Row[]} b */
 function sideBySide(a, b) {
     const names = new Set(a.map((row) => row.name));
     return b.filter((row) => names.has(row.name)).length * 2 > Math.min(a.length, b.length);
 }
 
-/** Seats round a table. @param {Seat[]} seats @param {number} x the middle @param {number} y @returns {number} */
+/** Arranges seats in a circle around the point (x, y) and returns the circle's radius.
+ * @param {Seat[]} seats @param {number} x @param {number} y @returns {number} */
 function placeTable(seats, x, y) {
     const radius = Math.max(1, (seats.length * 1.25) / (2 * Math.PI)) + 0.1;
     seats.forEach((seat, i) => {
@@ -73,7 +76,8 @@ function placeTable(seats, x, y) {
     return radius;
 }
 
-/** Puts the tables of a section into lines. @param {Row[]} rows @param {number} top @returns {number} the bottom */
+/** Arranges a section's tables in a grid that starts at `top`, and returns the grid's bottom edge.
+ * @param {Row[]} rows @param {number} top @returns {number} */
 function placeTables(rows, top) {
     /** @type {Map<string, Seat[]>} */
     const tables = new Map();
@@ -90,7 +94,8 @@ function placeTables(rows, top) {
     return top + Math.ceil(tables.size / across) * size;
 }
 
-/** Places one line of blocks below `top`; returns where it ends. @param {Row[][]} blocks @param {number} top */
+/** Places sections side by side, starting at `top`, and returns their bottom edge.
+ * @param {Row[][]} blocks @param {number} top */
 function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
@@ -116,7 +121,7 @@ function placeBlocks(blocks, top) {
         rows.forEach((row, at) => {
             const line = blocks.length === 1 ? at : lines.get(row.name) ?? at;
             const end = (row.seats.at(-1)?.x ?? 0) + 1;
-            // Rows of outer blocks end at the aisle, those of the others are centred.
+            // Rows of the outer sections are aligned to the aisle. All other rows are centered.
             const room = widths[i] - end;
             const shift = blocks.length === 1 || (i > 0 && i < blocks.length - 1) ? room / 2 : i === 0 ? room : 0;
             for (const seat of row.seats) {
@@ -129,10 +134,10 @@ function placeBlocks(blocks, top) {
     return top + (blocks.length === 1 ? blocks[0].length : lines.size) * ROW_PITCH;
 }
 
-/** Bends rows round the stage. @param {Seat[]} seats */
+/** Curves straight rows around the stage. @param {Seat[]} seats */
 function bend(seats) {
     const half = seats.reduce((most, seat) => Math.max(most, Math.abs(seat.x)), 1);
-    const much = BEND * Math.min(1, half / 10); // a few seats stand nearly straight
+    const much = BEND * Math.min(1, half / 10); // Short rows stay almost straight.
     for (const seat of seats) {
         if (seat.table) continue;
         const part = seat.x / half;
@@ -141,7 +146,7 @@ function bend(seats) {
     }
 }
 
-/** @param {Row[]} rows */
+/** Positions all seats of a chart that has no coordinates. @param {Row[]} rows */
 function arrange(rows) {
     /** @type {Row[][][]} */
     const lines = [];
@@ -155,19 +160,21 @@ function arrange(rows) {
     bend(rows.flatMap((row) => row.seats));
 }
 
-/** Turns each seat along its row, where the plan has coordinates. @param {Row} row */
+/** Rotates each seat to follow the direction of its row. This is used for charts that have coordinates.
+ * @param {Row} row */
 function turnAlong(row) {
     const { seats } = row;
     seats.forEach((seat, i) => {
         const before = seats[i - 1] ?? seat, after = seats[i + 1] ?? seat;
         if (seat.table || before === after) return;
         let turn = Math.atan2(after.y - before.y, after.x - before.x);
-        if (Math.abs(turn) > Math.PI / 2) turn -= Math.sign(turn) * Math.PI; // numbers may run from right to left
+        if (Math.abs(turn) > Math.PI / 2) turn -= Math.sign(turn) * Math.PI; // Seat numbers may run from right to left.
         seat.turn = turn;
     });
 }
 
-/** Whether nobody sits in the middle of the house: the stage stands there. @param {Seat[]} seats @param {Box} box */
+/** Returns a stage in the middle of the venue if there are no seats there, as in an arena. Otherwise returns null.
+ * @param {Seat[]} seats @param {Box} box */
 function stageInside(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
     const wide = (box.right - box.left) * 0.14, high = (box.bottom - box.top) * 0.14;
@@ -175,8 +182,9 @@ function stageInside(seats, box) {
     return { left: x - wide * 0.85, right: x + wide * 0.85, top: y - high * 0.85, bottom: y + high * 0.85, turned: false };
 }
 
-/** The stage is where the first row looks. @param {Seat[]} seats @param {Box} seated @param {Box} box with areas
- * @returns {Stage} */
+/** Positions the stage in the empty middle of the venue, or else on the same side as the first row.
+ * @param {Seat[]} seats @param {Box} seated The bounds of the seats.
+ * @param {Box} box The bounds of the seats and the standing areas. @returns {Stage} */
 function stageOf(seats, seated, box) {
     const inside = stageInside(seats, box);
     if (inside) return inside;
@@ -189,7 +197,8 @@ function stageOf(seats, seated, box) {
     return { left: x - wide, right: x + wide, top: edge, bottom: edge + high, turned: below };
 }
 
-/** Areas without seats lie in a line between the stage and the seats, or alone. @param {Layout} layout @param {Box} box
+/** Places the standing areas side by side above `box`, which is normally between the stage and the seats.
+ * @param {Layout} layout @param {Box} box
  * @returns {Area[]} */
 function placeAreas(layout, box) {
     const n = layout.areas.length, width = Math.max(box.right - box.left, n * 9);
@@ -199,7 +208,8 @@ function placeAreas(layout, box) {
         top: box.top - high - 1.4, bottom: box.top - 1.4 }));
 }
 
-/** Where tables stand: in the middle of their seats. @param {Seat[]} seats @returns {Table[]} */
+/** Returns the position and size of each table. A table is centered among its seats.
+ * @param {Seat[]} seats @returns {Table[]} */
 function tablesOf(seats) {
     /** @type {Map<string, Seat[]>} */
     const tables = new Map();
@@ -214,8 +224,7 @@ function tablesOf(seats) {
     });
 }
 
-/** The house of a layout, ready to be drawn.
- * @param {Layout} layout */
+/** Computes everything that is needed to draw a layout. @param {Layout} layout */
 export function placeHouse(layout) {
     /** @type {Row[]} */
     const rows = layout.rows.map((one, index) => {

@@ -1,6 +1,6 @@
-/* Drawing a house as SVG. All seats of a row that look alike are one path, so that 20,000 seats are some hundred
- * elements and a change redraws one row. Numbers, and the cells that people click and hear, exist for the rows that
- * are seen and legible; in a small house always. */
+/* Draws a seat map as SVG. Seats of a row that look the same share one path, so 20,000 seats need only a few hundred elements,
+ * and a change redraws a single row. Seat numbers and cells (the elements for clicks and screen readers) are created only for the
+ * rows that the caller asks for. */
 import { svg } from "../dom.js";
 import { say } from "../text.js";
 
@@ -9,17 +9,17 @@ import { say } from "../text.js";
 /** @typedef {import("./house.js").Row} Row */
 /** @typedef {import("./house.js").Box} Box */
 
-export const UNIT = 20; // of the drawing, for a seat's width
+export const UNIT = 20; // SVG units per seat width.
 const COLOURS = 8;
 
-/** @param {number} n */
+/** Formats a coordinate with at most one decimal place, to keep paths short. @param {number} n */
 const short = (n) => String(Math.round(n * 10) / 10);
 
 /** @type {Map<string, string>} */
 const shapes = new Map();
 
-/** A seat seen from above, round at its back, as relative path commands from its middle.
- * @param {number} half its size @param {number} turn */
+/** Returns the outline of a seat with a rounded back, as SVG path commands relative to the seat's center.
+ * @param {number} half Half the seat's size, in seat widths. @param {number} turn The rotation in radians. */
 function shapeOf(half, turn) {
     const key = `${half} ${turn.toFixed(2)}`;
     const known = shapes.get(key);
@@ -34,14 +34,15 @@ function shapeOf(half, turn) {
     return path;
 }
 
-// Signs on seats, as strokes from the seat's middle.
+// Icons that are drawn on seats, as path commands relative to the seat's center.
 const TICK = "m-3.7 .3l2.6 2.7l4.9-5.5";
 const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 3 0 1 0 4.1 4.3";
 
-/** @typedef {{ stateOf(seat: Seat): string, colourOf(place: { category: string }): number, describe(seat: Seat): string,
+/** Callbacks that decide how each seat is drawn and labeled.
+ * @typedef {{ stateOf(seat: Seat): string, colourOf(place: { category: string }): number, describe(seat: Seat): string,
  *   isSelected(seat: Seat): boolean, canSelect(seat: Seat): boolean }} Looks */
 
-/** A row as it is drawn; numbers and cells while there are any.
+/** The SVG elements of one row. `numbers` and `cells` are null while the row does not need them.
  * @typedef {{ row: Row, group: SVGGElement, box: Box, paths: Map<string, SVGPathElement>, numbers: SVGGElement|null,
  *   cells: SVGGElement|null }} DrawnRow */
 
@@ -182,7 +183,8 @@ export function createPicture(house, looks) {
     };
 }
 
-/** Keeps the rows in the order of the house: they are heard in it. @param {SVGGElement} cells @param {SVGGElement} row */
+/** Inserts a row of cells in chart order, because screen readers read the rows in document order.
+ * @param {SVGGElement} cells @param {SVGGElement} row */
 function insertRow(cells, row) {
     const index = Number(row.getAttribute("aria-rowindex"));
     let next = cells.lastElementChild, behind = null;
@@ -190,7 +192,8 @@ function insertRow(cells, row) {
     cells.insertBefore(row, behind);
 }
 
-/** @param {Row} row @returns {Box} */
+/** Returns the bounds of a row, including space for the row name at both ends.
+ * @param {Row} row @returns {Box} */
 function rowBox(row) {
     const box = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
     for (const { x, y } of row.seats) {
@@ -202,7 +205,7 @@ function rowBox(row) {
     return box;
 }
 
-/** @param {import("./house.js").Area} area @param {number} colour */
+/** Draws a standing area with its name. @param {import("./house.js").Area} area @param {number} colour */
 function areaOf(area, colour) {
     const x = area.left * UNIT, y = area.top * UNIT;
     return svg("g", {}, svg("rect", { class: `area c${colour}`, x, y, width: (area.right - area.left) * UNIT,
@@ -211,7 +214,7 @@ function areaOf(area, colour) {
             y: ((area.top + area.bottom) / 2 - 0.3) * UNIT }, area.area));
 }
 
-/** What stands round the seats: stage, tables, sections' names. @param {House} house */
+/** Draws the stage, the tables and the section names. @param {House} house */
 function surroundings(house) {
     const { stage, sections, tables } = house;
     const wide = (stage.right - stage.left) * UNIT, high = (stage.bottom - stage.top) * UNIT;

@@ -1,4 +1,4 @@
-/* Where an arrow key leads: to the seat that a person would call the next one on that side. */
+/* Keyboard navigation on the seat map: finds the seat that a key press moves the focus to. */
 
 /** @typedef {import("./house.js").Seat} Seat */
 /** @typedef {import("./house.js").House} House */
@@ -6,8 +6,8 @@
 /** @type {Record<string, [number, number]>} */
 const SIDES = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 
-/** The nearest seat on that side; what lies off to the side counts as further away. Up and down keep to the column in
- * which they began, or rows that are set off by half a seat would lead away from it.
+/** Returns the nearest seat in the direction of an arrow key, or `from` if there is none. Sideways distance counts three times.
+ * Up and Down stay close to the x coordinate `column`, because staggered rows would otherwise make the focus drift sideways.
  * @param {House} house @param {Seat} from @param {string} key @param {number} column @returns {Seat} */
 function nextSeat(house, from, key, column) {
     const [right, down] = SIDES[key];
@@ -23,14 +23,14 @@ function nextSeat(house, from, key, column) {
     return best;
 }
 
-/** The seat to which a key leads, or null when it is no key of the map.
+/** Returns the seat that a key press moves the focus to, or null if the key is not a navigation key.
  * @param {House} house @param {Seat} from @param {KeyboardEvent} event @param {number} column
  * @param {(seat: Seat) => boolean} isFree @returns {Seat|null} */
 export function seatByKey(house, from, event, column, isFree) {
     const { key } = event;
     if (key in SIDES) {
         let seat = nextSeat(house, from, key, column);
-        // With Shift past the seats that are taken.
+        // With Shift, the arrow keys skip unavailable seats.
         for (let last = from; event.shiftKey && !isFree(seat) && seat !== last;) {
             last = seat;
             seat = nextSeat(house, seat, key, column);

@@ -1,4 +1,4 @@
-/* Words that all pages share. */
+/* Messages that both the shop and the box office use. */
 export default {
     "map": "Seat map",
     "row": "Row {row}",

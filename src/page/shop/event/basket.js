@@ -1,23 +1,24 @@
-/* What the buyer holds of one event: a single order that grows and shrinks with each click. What the buyer wants is
- * shown at once; the node is asked one thing at a time, always for the newest wish, and what it refuses is taken back. */
+/* The buyer's basket for one event. It is a single held order that changes with each click. The page shows the buyer's selection
+ * immediately, while the basket sends one request at a time, always for the latest selection. If the node rejects a request, the
+ * selection reverts to the seats that are held. */
 import { Problem, request, serverTime } from "../../shared/api.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {{ seat: string, type?: string|null, count?: number }} Place */
 
-/** A place as a word of a command: "A1", "A1=child", "FLOOR*2". @param {Place} place */
+/** Formats a place as a command argument: "A1", "A1=child" or "FLOOR*2". @param {Place} place */
 const wordOf = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
 
-/** @param {Place[]} places */
+/** Returns a string that is equal for two lists of the same places, in any order. @param {Place[]} places */
 const keyOf = (places) => places.map(wordOf).sort().join(" ");
 
-/** The places that a word of a refusal names: "free nearby: C5=child". @param {string} word @returns {Place} */
+/** Parses a place in command syntax, such as "C5=child" or "FLOOR*2". @param {string} word @returns {Place} */
 export function placeOf(word) {
     const [, seat, count, type] = /^(.*?)(?:\*(\d+))?(?:=(.*))?$/.exec(word) ?? [];
     return { seat, ...count && { count: Number(count) }, ...type && { type } };
 }
 
-/** Does the order live still? @param {Order} order */
+/** Returns whether an order is a hold that has not expired yet. @param {Order} order */
 export const isHeld = (order) => order.status === "held" && (order.expires_at ?? 0) > serverTime();
 
 /** @param {string} event its id

@@ -1,4 +1,4 @@
-/* One event: the live map, and beside it the same as a form; then what the buyer has chosen. */
+/* The shop's page for one event: the live seat map, a form that finds seats without the map, and the buyer's basket. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
@@ -20,7 +20,8 @@ import { createWaiting } from "./waiting.js";
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 /** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
 
-/** Colours and prices, the dearest first. @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
+/** Returns the map's legend, which shows the color and the price of each category.
+ * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
 function legend(event, categories, accessible) {
     return h("ul", { class: "legend" }, categories.map((category, i) => {
         const price = priceOf(event.prices, category);

@@ -1,4 +1,4 @@
-/* The map as a form: how many, for whom, where. It does all that the map does, by a few fields. */
+/* A form that finds seats by number, ticket type and category, so that buyers can book without using the map. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { say } from "../../shared/text.js";
@@ -8,7 +8,8 @@ import { categoryName, priceOf, typeName, typesOf } from "../what.js";
 
 const MOST = 20;
 
-/** A number with buttons, which the keyboard does not need: arrow keys change a number.
+/** Creates a number field with minus and plus buttons. The buttons are not tab stops, because the arrow keys already change the
+ * value.
  * @param {string} name @param {string} note @param {number} value
  * @param {(value: number) => void} [changed] */
 export function stepper(name, note, value, changed) {
@@ -25,7 +26,8 @@ export function stepper(name, note, value, changed) {
         /** @param {number} next */ set: (next) => { input.value = String(next); } };
 }
 
-/** "from €22.00", or nothing where all is free of charge. @param {Prices|undefined} prices @param {string|null} type */
+/** Returns a price label for a ticket type, such as "from €22.00", or "" if the tickets cost nothing.
+ * @param {Prices|undefined} prices @param {string|null} type */
 function noteFor(prices, type) {
     const all = prices?.prices.filter((one) => one.type === type).map((one) => one.price) ?? [];
     if (all.length === 0 || Math.max(...all) === 0) return "";
@@ -33,9 +35,10 @@ function noteFor(prices, type) {
         { price: money(Math.min(...all), prices?.currency) });
 }
 
-/** @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
+/** Creates the form. `find` is called when the buyer submits it. `accessible` adds a field for wheelchair spaces.
+ * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
  *   find(wish: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
- * Promise<void> }} options */
+ *   Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
         .filter((type) => type !== null && type !== "wheelchair");

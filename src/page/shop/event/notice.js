@@ -1,29 +1,30 @@
-/* A refusal where it happened: which seat, why, and what can be had instead, one click away. */
+/* The notice that explains why a selection was rejected. If the node suggests other seats, a button selects them. */
 import { announce, fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
 import { placeOf } from "./basket.js";
 
 const SPOKEN = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]);
 
-/** What to say, in the reader's language where the rule is one of those that come with Usher.
+/** Returns the message that a buyer sees for an error. Built-in rules and common error codes are translated.
  * @param {import("../../shared/api.js").Problem} problem @param {(label: string) => string} nameOf */
 export function textOf(problem, nameOf) {
     const seat = problem.seat ? nameOf(problem.seat) : "";
     const known = say(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
     if (!/^(rule|code)-/.test(known)) return known;
-    if (SPOKEN.has(problem.code) && problem.detail) return problem.detail; // a theatre's own rule, in its own words
+    if (SPOKEN.has(problem.code) && problem.detail) return problem.detail; // A venue's custom rule supplies its own message.
     console.error(problem.code, problem.detail);
     return say("fault-here");
 }
 
-/** @param {{ nameOf(label: string): string, take(places: import("./basket.js").Place[]): void }} on `nameOf` names a seat
- * for people, `take` wants these places instead */
+/** Creates the notice, which is hidden at first. `on.nameOf` returns a seat's display name, and `on.take` is called when the
+ * buyer accepts the suggested seats.
+ * @param {{ nameOf(label: string): string, take(places: import("./basket.js").Place[]): void }} on */
 export function createNotice(on) {
     const element = h("div", { class: "notice", hidden: true, role: "group", "aria-label": say("refused") });
     function hide() { element.hidden = true; }
     return {
         element, hide,
-        /** @param {import("../../shared/api.js").Problem} problem */
+        /** Shows why a request was rejected. @param {import("../../shared/api.js").Problem} problem */
         show(problem) {
             const text = textOf(problem, on.nameOf);
             const places = problem.instead.map(placeOf);
@@ -38,7 +39,7 @@ export function createNotice(on) {
             element.hidden = false;
             announce(places.length > 0 ? `${text} ${say("possible-instead", { seats: names })}` : text, "assertive");
         },
-        /** @param {string} text */
+        /** Shows a message without suggested seats. @param {string} text */
         tell(text) {
             fill(element, h("p", null, text), h("button", { type: "button", class: "quiet", "aria-label": say("close"),
                 onclick: hide }, "×"));

@@ -1,4 +1,4 @@
-/* What the buyer has so far: seats with their ticket types, the price with every fee, how long it is held. */
+/* The basket panel. It shows the selected seats with their ticket types, the price including fees, and the time left. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { say } from "../../shared/text.js";
@@ -25,7 +25,8 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         list, cost, next,
         h("button", { type: "button", class: "quiet", onclick: () => basket.want([]) }, say("give-back")));
 
-    /** @param {Place} place */
+    /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
+     * @param {Place} place */
     function typeChoice(place) {
         const category = categoryOf(place.seat), types = typesOf(prices, category)
             .filter((type) => type !== "wheelchair" || type === place.type || isAccessible(place.seat));
@@ -37,7 +38,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         } }, types.map((type) => h("option", { value: type ?? "", selected: (place.type ?? null) === type },
             `${typeName(type)} ${money(priceOf(prices, category, type) ?? 0, prices?.currency)}`)));
     }
-    /** @param {Place} place */
+    /** Returns the list item for one place. @param {Place} place */
     function row(place) {
         return h("li", { "data-seat": place.seat },
             h("span", { class: "chosen-name" }, place.count ? `${place.count} × ${place.seat}` : nameOf(place.seat)),
@@ -47,7 +48,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
     }
     return {
         element, stop: countdown.stop,
-        /** Where the keyboard goes on once there are seats. */
+        /** Moves the focus to the Continue button. */
         focus: () => next.focus(),
         update() {
             const order = basket.order(), wanted = basket.wanted();

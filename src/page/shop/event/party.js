@@ -1,10 +1,11 @@
-/* A party with wheelchair users: places made for them, and the others beside. The node's `best` knows nothing of who
- * sits where, so the page looks for such a block itself and holds exactly that. */
+/* Finds adjacent seats for a group that includes wheelchair users. The `best` command cannot match ticket types to particular
+ * seats, so the page searches the map itself and then holds the seats that it found. */
 
 /** @typedef {import("../../shared/map/house.js").Seat} Seat */
 /** @typedef {import("./basket.js").Place} Place */
 
-/** Seats of a row without a gap or an aisle, from this one on. @param {Seat[]} seats @param {number} from
+/** Returns the consecutive available seats of a row, from index `from` to the next aisle or unavailable seat.
+ * @param {Seat[]} seats @param {number} from
  * @param {(seat: Seat) => boolean} isFree */
 function runFrom(seats, from, isFree) {
     const run = [];
@@ -18,10 +19,11 @@ function runFrom(seats, from, isFree) {
 /** @param {Seat} seat @param {string|null} type @returns {Place} */
 const placeOf = (seat, type) => ({ seat: seat.label, ...type && { type } });
 
-/** The first block of free neighbours with `wheelchairs` accessible places and `others` seats that are not, companion
- * seats before ordinary ones; null when there is none.
- * @param {Iterable<Seat>} house in the order of its rows @param {number} wheelchairs @param {number} others
- * @param {(seat: Seat) => boolean} isFree @param {(category: string) => string|null} typeOf the wheelchair user's ticket there
+/** Finds adjacent available seats that include `wheelchairs` wheelchair spaces and `others` other seats. Returns the first such
+ * block with the most companion seats, or null if there is none.
+ * @param {Iterable<Seat>} house All seats, in row order. @param {number} wheelchairs @param {number} others
+ * @param {(seat: Seat) => boolean} isFree
+ * @param {(category: string) => string|null} typeOf Returns the ticket type for a wheelchair user in a category.
  * @returns {Place[]|null} */
 export function findParty(house, wheelchairs, others, isFree, typeOf) {
     /** @type {{ places: Place[], companions: number }|null} */

@@ -1,4 +1,5 @@
-/* The line of a sold-out event. Whoever is first in line and fits gets the seats that come free, held. */
+/* The waiting list of a sold-out event. When seats become available, the node holds them for the first customer on the list whose
+ * request they satisfy. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
@@ -9,22 +10,25 @@ import { textOf } from "./notice.js";
 
 const KEPT = "usher-waits";
 
-/** What the buyer waits for, by event; it outlives a reload.
+/** Returns the buyer's waiting list requests by event ID. They are kept in localStorage so that they survive a reload.
  * @returns {Record<string, { count: number, category?: string }>} */
 function kept() { return JSON.parse(browserStore.getItem(KEPT) ?? "{}"); }
 
-/** @param {string} event @param {{ count: number, category?: string }|null} wish */
+/** Saves the buyer's waiting list request for an event, or deletes it if it is null.
+ * @param {string} event @param {{ count: number, category?: string }|null} wish */
 function keep(event, wish) {
     const all = kept();
     if (wish) all[event] = wish; else delete all[event];
     browserStore.setItem(KEPT, JSON.stringify(all));
 }
 
-/** @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */
+/** Creates the waiting list section. `offered` is called with the order once seats are held for the buyer.
+ * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */
 export function createWaiting(event, categories, offered) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
 
-    /** @param {{ count: number, category?: string }} wish */
+    /** Joins the waiting list, or refreshes the buyer's position if they have already joined.
+     * @param {{ count: number, category?: string }} wish */
     async function wait(wish) {
         try {
             const answer = await request("POST", "/shop/wait", { event, ...wish });
@@ -41,11 +45,11 @@ export function createWaiting(event, categories, offered) {
         }
     }
     async function leave() {
-        await request("POST", "/shop/leave", { event }).catch(() => { /* nobody waits any more */ });
+        await request("POST", "/shop/leave", { event }).catch(() => { /* The buyer may already be off the list. */ });
         keep(event, null);
         ask();
     }
-    /** @param {string} [fault] */
+    /** Shows the form for joining the list, with an optional error message. @param {string} [fault] */
     function ask(fault) {
         const count = stepper(say("seats"), "", 2);
         const where = h("select", null, h("option", { value: "" }, say("anywhere")),
@@ -60,7 +64,7 @@ export function createWaiting(event, categories, offered) {
     if (before) wait(before); else ask();
     return {
         element,
-        /** Asks whether seats have come free for the buyer, who waits already. */
+        /** Checks whether seats are now held for the buyer. Does nothing if the buyer is not on the list. */
         look() {
             const wish = kept()[event];
             return wish ? wait(wish) : undefined;

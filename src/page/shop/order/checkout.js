@@ -1,4 +1,4 @@
-/* The last step: who buys, what it costs with every fee, and the one button that books. */
+/* The checkout page: the buyer's contact details, the price including fees, and the button that completes the order. */
 import { Problem, request } from "../../shared/api.js";
 import { fill, h, mark } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -14,22 +14,24 @@ import { timeOf, titleOf } from "../what.js";
 
 /** @typedef {import("../what.js").Order} Order */
 
-const KEPT = "usher-contact"; // in this tab only
+const KEPT = "usher-contact"; // The sessionStorage key for the partly filled form.
 
-/** @param {string} name @param {Record<string, any>} attributes */
+/** Creates a required contact field with a label and a place for its error message.
+ * @param {string} name @param {Record<string, any>} attributes */
 function field(name, attributes) {
     const fault = h("span", { class: "fault", id: `${name}-fault`, hidden: true });
     const input = h("input", { name, required: true, "aria-describedby": `${name}-fault`, ...attributes });
     return { input, fault, element: h("label", null, say(`contact-${name}`), input, fault) };
 }
 
-/** With this query and a key, the page of an order goes straight on to the payment. */
+/** If an order's URL has this query string and a guest key, the page redirects straight to the payment page. */
 export const PAY_QUERY = "?pay";
 
 /** @param {Order} order */
 const orderUrl = (order) => location.origin + publicPath(`/orders/${encodeURIComponent(order.order)}`);
 
-/** @param {string} checkout the venue's payment page @param {Order} order */
+/** Returns the URL at which the buyer pays for an order.
+ * @param {string} checkout The URL of the venue's payment page. @param {Order} order */
 export function paymentUrl(checkout, order) {
     const url = new URL(checkout);
     url.searchParams.set("order", order.order);

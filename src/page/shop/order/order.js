@@ -1,5 +1,5 @@
-/* An order at its own address: what is missing until it is booked, then the ticket. The address shows it to whoever
- * has it; only the buyer's browser, or the key behind # in the buyer's own link, may change it. */
+/* The page of one order. It shows the checkout while the order is held, and the ticket once it is booked. Anyone with the URL can
+ * view the order. Changing it requires the buyer's cookie, or the guest key from the buyer's private link. */
 import { request } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
@@ -14,7 +14,7 @@ import { showTicket } from "./ticket.js";
 /** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showOrder(main, settings, id) {
     const duty = JSON.parse(browserStore.getItem("usher-door") ?? "null");
-    // A phone that is on duty at the door checks the ticket in.
+    // On a staff phone in check-in mode, opening a ticket's link checks the ticket in.
     if (duty?.until > Date.now()) return location.replace(publicPath(`/staff/door/${encodeURIComponent(id)}`));
     const paying = location.search === PAY_QUERY && location.hash !== "";
     await takeKey();

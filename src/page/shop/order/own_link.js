@@ -1,22 +1,25 @@
-/* The buyer's own link: the address of an order, and behind # the key that makes another browser, or this one at
- * another node, the same guest. It is fetched early, for a node that has died cannot be asked. */
+/* The buyer's private link: an order's URL with the guest key in the fragment. The key identifies the same guest in another
+ * browser or on another node. It is fetched in advance, because it cannot be fetched once the node is down. */
 import { request } from "../../shared/api.js";
 import { publicPath } from "../../shared/paths.js";
 
 let orderPath = "", key = "";
 
-/** The buyer has this order; null: none any more. @param {string|null} id */
+/** Sets the order that the private link points to, and fetches the guest key if necessary.
+ * @param {string|null} id The order's ID, or null if the buyer no longer has an order. */
 export async function rememberOrder(id) {
     orderPath = id ? publicPath(`/orders/${encodeURIComponent(id)}`) : "";
     if (id && !key) key = await request("GET", "/shop/key").then((answer) => answer.key, () => "");
 }
 
-/** Where the buyer goes on at a node: at their order, else at this view. @param {string} origin */
+/** Returns the link that continues the buyer's session at `origin`. It points to their order, or else to the current page.
+ * @param {string} origin */
 export const ownLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
 
-/** Such a link was opened: this browser is the same guest from now on. */
+/** If the page was opened through a private link, adopts its guest key and removes the key from the address bar. */
 export async function takeKey() {
-    if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return; // a place on the page
+    // The fragment is empty or an ordinary anchor.
+    if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return;
     await request("POST", "/shop/key", { key: location.hash.slice(1) });
     history.replaceState(null, "", location.pathname);
 }

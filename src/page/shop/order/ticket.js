@@ -1,5 +1,5 @@
-/* The ticket: what to show at the door, on paper or on a phone. Its code holds the order's id alone, so that a
- * photograph of it changes nothing. */
+/* The ticket that the buyer shows at the door, on paper or on a phone. Its QR code identifies the order but does not contain the
+ * guest key, so a photo of the ticket cannot be used to change the order. */
 import { announce, fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
@@ -7,18 +7,19 @@ import { receipt } from "../receipt.js";
 import { timeOf, titleOf } from "../what.js";
 import { ownLink } from "./own_link.js";
 
-/** The order's places in a line: "C4, C5, 2 × FLOOR". @param {import("../what.js").Order} order */
+/** Formats an order's seats as one line, such as "C4, C5, 2 × FLOOR".
+ * @param {import("../what.js").Order} order */
 export const seatsOf = (order) => order.seats.map((place) => place.count ? `${place.count} × ${place.seat}`
     : place.seat).join(", ");
 
-/** The link with which the buyer goes on elsewhere. */
+/** Returns a card that shows the buyer's private link and a button to copy it. */
 function linkBox() {
     const field = h("input", { readonly: true, "aria-label": say("your-link"), value: ownLink(location.origin) });
     field.addEventListener("focus", () => field.select());
     const copy = h("button", { type: "button", onclick: async () => {
         try {
             await navigator.clipboard.writeText(field.value);
-        } catch { // a page without TLS has no clipboard
+        } catch { // The Clipboard API requires HTTPS, so select the link for manual copying.
             return field.focus();
         }
         copy.textContent = say("copied");

@@ -1,5 +1,5 @@
-/* One event's seats: sell, hold and block what is free, and look after the orders of those that are taken. The map is
- * on one side, what can be done with the chosen seats on the other. */
+/* The box office view of one event. Staff sell, hold and block available seats here, and manage existing orders. The seat map is
+ * on one side, and a panel with the actions for the selected seats is on the other. */
 import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
@@ -17,18 +17,18 @@ import { blockedPanel, salePanel, startPanel } from "./sale_panel.js";
 /** @typedef {import("../data/ask.js").Event} Event */
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
-/** What the panel is about. `places` are chosen places of areas.
+/** The task that the side panel shows. `places` maps each standing area to the number of places selected in it.
  * @typedef {{ kind: "start" } | { kind: "sale", seats: string[], places: Map<string, number> }
  *   | { kind: "blocked", seats: string[] } | { kind: "order", order: Order, seats: string[], todo?: string }
  *   | { kind: "move", order: Order, seats: string[], to: string[] }
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
-/** What panels may do with the view.
+/** The interface through which the panels read and update the view.
  * @typedef {{ event: Event, prices: any, set(task: Task): void, task(): Task, refresh(): Promise<void>,
  *   say(text: string): void, categoryOf(label: string): string }} Desk */
 
 const STATES = /** @type {Record<string, string>} */ ({ free: "available", held: "held", booked: "sold", blocked: "blocked" });
 
-/** @param {MapSeat} seat */
+/** Returns a seat's accessible name and tooltip, such as "C4, Stalls, sold". @param {MapSeat} seat */
 function describe(seat) {
     const marks = [seat.accessible && "wheelchair space", seat.companion && "companion seat",
         seat.restricted && "restricted view"];
@@ -38,10 +38,11 @@ function describe(seat) {
         ...marks, STATES[seat.state] ?? seat.state].filter(Boolean).join(", ");
 }
 
-/** @param {string[]} list @param {string} one */
+/** Returns a copy of a list with an item added, or removed if it was already there.
+ * @param {string[]} list @param {string} one */
 const toggle = (list, one) => list.includes(one) ? list.filter((other) => other !== one) : [...list, one];
 
-/** What a click on a seat makes of the task; null where the order of the seat has to be asked for.
+/** Returns the task that results from clicking a seat, or null if the seat's order must be fetched first.
  * @param {Task} task @param {MapSeat} seat @returns {Task|null} */
 function picked(task, seat) {
     const { label, state } = seat;
@@ -65,7 +66,7 @@ function picked(task, seat) {
     return null;
 }
 
-/** @param {Desk} desk @param {Task} task */
+/** Returns the side panel for a task. @param {Desk} desk @param {Task} task */
 function panelOf(desk, task) {
     switch (task.kind) {
         case "sale": return salePanel(desk, task);
@@ -77,13 +78,14 @@ function panelOf(desk, task) {
     }
 }
 
-/** @param {Task} task */
+/** Returns the labels of the seats that the map highlights for a task. @param {Task} task */
 function marked(task) {
     if (task.kind === "move" || task.kind === "swap") return [...task.seats, ...task.to];
     return task.kind === "start" ? [] : task.seats;
 }
 
-/** An order by its id: it is shown beside the map of its event. @param {import("../staff.js").Context} context */
+/** Opens the order whose ID is in the URL, next to the seat map of its event.
+ * @param {import("../staff.js").Context} context */
 export async function openOrder(context) {
     const { order, seats: [{ event }] } = /** @type {Order} */ (await ask("order", { order: context.params[0] }));
     history.replaceState(null, "", `${addressOf("events", event)}?order=${encodeURIComponent(order)}`);

@@ -1,5 +1,5 @@
-/* Moving an order's seats, and exchanging one with another order's. What it costs, and whether the rules allow it, is
- * shown before it is done. */
+/* The panels for moving an order's seats and for swapping a seat with another order. A dry run shows the price difference, or the
+ * rule that forbids the change, before staff confirm it. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { ask, tryOut } from "../data/ask.js";
@@ -10,7 +10,8 @@ import { carryOut, problemBox } from "../parts/problem.js";
 /** @typedef {import("./counter.js").Task} Task */
 /** @typedef {import("../data/ask.js").Order} Order */
 
-/** "It costs €10 more": @param {Order} before @param {Order} after */
+/** Returns a sentence that describes how an order's price changes.
+ * @param {Order} before @param {Order} after */
 function difference(before, after) {
     const more = after.price - before.price;
     if (more === 0) return "The price stays the same.";
@@ -18,7 +19,8 @@ function difference(before, after) {
         : `The price decreases by ${money(-more, after.currency)}.`;
 }
 
-/** Both tasks look alike: what is given, what is got, a button when all is chosen.
+/** Builds the panel for a move or a swap. Once all seats are chosen (`ready`), it sends the command as a dry run and enables the
+ * button if that succeeds.
  * @param {Desk} desk @param {{ title: string, advice: string, verb: string, ready: boolean, order: Order,
  *   seats: string[], command: string, request: () => Record<string, any>, told: string }} what */
 function exchange(desk, what) {

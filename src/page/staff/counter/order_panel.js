@@ -1,5 +1,5 @@
-/* One order: whose it is, what it costs, and what can be done with its seats. It stands beside the map, where seats of
- * it are chosen, and on a page of its own. */
+/* The panel for one order: the customer, the price and the available actions. Staff can limit an action to some of the order's
+ * seats by selecting them on the map. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { ask, askEvent } from "../data/ask.js";
@@ -22,13 +22,14 @@ export function orderHead(order) {
             h("a", { href: addressOf("orders", order.order), class: "id" }, order.order)));
 }
 
-/** Who of an order is in the house, for one event. @param {Order} order @param {string} event */
+/** Fetches the check-in status of an order for one event. @param {Order} order @param {string} event */
 async function admissionOf(order, event) {
     const [one] = await ask("admissions", { event, order: order.order });
     return one;
 }
 
-/** Lets a party in, or takes that back. @param {Order} order @param {string} event @param {() => void} changed */
+/** Returns an order's check-in status, with a button that admits the remaining guests or undoes the check-in.
+ * @param {Order} order @param {string} event @param {() => void} changed */
 function admission(order, event, changed) {
     const place = h("div", { class: "stack admission" }), fault = h("div");
     async function draw() {
@@ -53,13 +54,14 @@ function admission(order, event, changed) {
     return place;
 }
 
-/** The seats that an order has on an event's map: none any more once it has ended. @param {Order} order @param {string} event */
+/** Returns the labels of an order's numbered seats at an event. An order that is no longer held or booked has none.
+ * @param {Order} order @param {string} event */
 export function seatsOf(order, event) {
     const live = order.status === "held" || order.status === "booked";
     return live ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
 }
 
-/** What has to be given back for a sale that was cancelled, in whole or in part: some charges are kept.
+/** Returns the amount to refund after a full or partial cancellation. Non-refundable charges are excluded.
  * @param {Order} before @param {Order} after */
 function refundOf(before, after) {
     if (before.status !== "booked") return 0;
@@ -67,7 +69,8 @@ function refundOf(before, after) {
     return before.lines.reduce((sum, line) => sum - (line.refundable === false && !line.included ? line.total : 0), before.price);
 }
 
-/** The other events that an order is for, by their titles. @param {string[]} ids */
+/** Returns a note that lists the other events in an order. It shows their IDs until the titles have loaded.
+ * @param {string[]} ids */
 function alsoFor(ids) {
     const titles = h("bdi", null, ids.join(", "));
     void Promise.all(ids.map(askEvent)).then((events) => { titles.textContent = events.map(titleOf).join(", "); }, () => {});
@@ -81,7 +84,8 @@ export function orderPanel(desk, task) {
     const here = placesOf(order, event), all = seats.length === here.length || seats.length === 0;
     const chosen = all ? plural(countOf(here), "seat") : plural(seats.length, "seat");
 
-    /** @param {Order} now @param {string} text @param {string} [todo] */
+    /** Shows the updated order and announces the result. `todo` is an instruction for staff, such as a refund to pay.
+     * @param {Order} now @param {string} text @param {string} [todo] */
     async function show(now, text, todo) {
         desk.set({ kind: "order", order: now, seats: seatsOf(now, event), todo });
         desk.say(todo ? `${text}. ${todo}` : text);

@@ -1,5 +1,5 @@
-/* What can be done with free seats: sell, hold, block. The price and what the rules say are asked for with each
- * change, before anybody pays. */
+/* The panels for selling, holding and blocking seats. After each change to the selection, a dry run fetches the price and checks
+ * the rules, so that staff see a problem before they take payment. */
 import { newKey, Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -15,7 +15,7 @@ const QUOTE_AFTER_MS = 120;
 
 const newCustomer = () => COUNTER + newKey().slice(0, 10);
 
-/** What stays when seats are added and taken away: the customer's words and the tickets' types. */
+/** The details of the sale in progress. They are kept here because the panel is rebuilt whenever the selection changes. */
 const draft = { customer: newCustomer(), name: "", code: "", types: /** @type {Map<string, string>} */ (new Map()) };
 
 export function forgetDraft() {
@@ -23,7 +23,8 @@ export function forgetDraft() {
     draft.types.clear();
 }
 
-/** @param {Sale} task */
+/** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
+ * @param {Sale} task */
 function wordsOf(task) {
     const typed = (/** @type {string} */ word, /** @type {string} */ label) =>
         draft.types.get(label) ? `${word}=${draft.types.get(label)}` : word;
@@ -31,14 +32,15 @@ function wordsOf(task) {
         ...[...task.places].map(([area, count]) => typed(`${area}*${count}`, area))];
 }
 
-/** @param {Desk} desk @param {Sale} task */
+/** Returns the arguments of `book` or `hold` for the current sale. @param {Desk} desk @param {Sale} task */
 function request(desk, task) {
     const name = draft.name.trim();
     return { event: desk.event.event, customer: draft.customer, seats: wordsOf(task), code: draft.code ? [draft.code] : undefined,
         metadata: name ? { name } : undefined };
 }
 
-/** @param {import("../data/ask.js").Line[]} lines @param {string|null} currency */
+/** Returns a table with the price breakdown of an order.
+ * @param {import("../data/ask.js").Line[]} lines @param {string|null} currency */
 export function priceLines(lines, currency) {
     return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr", null,
         h("td", null, line.text ?? [line.category, line.type].filter((word) => word && word !== "default").join(", ") ?? ""),
@@ -46,7 +48,7 @@ export function priceLines(lines, currency) {
         h("td", { class: "number" }, money(line.total, currency))))));
 }
 
-/** Which tickets a place may have; nothing where there is one kind.
+/** Returns a menu of ticket types for a seat or an area, or null if all types cost the same.
  * @param {Desk} desk @param {string} label @param {string} category @param {() => void} changed */
 function typeChoice(desk, label, category, changed) {
     const kinds = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
@@ -60,7 +62,8 @@ function typeChoice(desk, label, category, changed) {
     return select;
 }
 
-/** @param {Desk} desk @param {Sale} task @param {() => void} changed */
+/** Returns the editable list of selected seats and standing places.
+ * @param {Desk} desk @param {Sale} task @param {() => void} changed */
 function chosenList(desk, task, changed) {
     const drop = (/** @type {string} */ label) => {
         const seats = task.seats.filter((one) => one !== label), places = new Map(task.places);
@@ -95,7 +98,8 @@ export function salePanel(desk, task) {
     let timer;
     let turn = 0;
 
-    /** @param {string[]} words */
+    /** Returns a button that selects the seats that the node suggests, unless they include standing places.
+     * @param {string[]} words */
     const instead = (words) => words.length > 0 && words.every((word) => !/[:*]/.test(word))
         && h("button", { id: "instead", onclick() {
         desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
@@ -120,7 +124,8 @@ export function salePanel(desk, task) {
         clearTimeout(timer);
         timer = setTimeout(price, QUOTE_AFTER_MS);
     }
-    /** Meanwhile the map may tell that the seats are taken: by ourselves.
+    /** Runs a button's action and marks the panel as busy. The stream may report the seats as taken before the response arrives,
+     * and the mark stops the view from treating that as another customer's purchase.
      * @param {HTMLButtonElement} button @param {() => Promise<void>} work */
     const own = (button, work) => carryOut(button, fault, async () => {
         sell.dataset.busy = "";
@@ -174,7 +179,8 @@ export function blockedPanel(desk, task) {
         h("p", null, task.seats.join(", ")), fault, button);
 }
 
-/** Nothing is chosen: seats are found here, too. @param {Desk} desk */
+/** Returns the panel that is shown while nothing is selected. It finds the best available seats, and closes or reopens sales.
+ * @param {Desk} desk */
 export function startPanel(desk) {
     const fault = h("div");
     const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });

@@ -1,8 +1,8 @@
-/* Commands of the node, as the console has them (docs/guides/http.md). */
+/* Runs the node's commands through the HTTP API (docs/guides/http.md). */
 import { request, wholeList } from "../../shared/api.js";
 
 /** @typedef {{ key?: string, signal?: AbortSignal, patient?: boolean }} Options */
-/** One place of an order.
+/** A seat of an order, or `count` places in a standing area.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
 /** @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
  *   text?: string, refundable?: boolean, included?: boolean }} Line */
@@ -14,21 +14,21 @@ import { request, wholeList } from "../../shared/api.js";
  *   starts_at?: number, utc_offset_ms?: number,
  *   areas?: { area: string, category: string, capacity: number, held: number, booked: number, free: number }[] }} Event */
 
-/** Calls a command with its named arguments.
+/** Runs a command with named arguments and returns its response.
  * @param {string} command @param {Record<string, any>} [values] @param {Options} [options]
  * @returns {Promise<any>} */
 export function ask(command, values = {}, options) {
     return request("POST", `/v1/${command}`, values, options);
 }
 
-/** Whether the command would be granted, and its answer then; nothing is done.
+/** Runs a command as a dry run. It returns or throws what the real command would, but changes nothing.
  * @param {string} command @param {Record<string, any>} values @param {Options} [options]
  * @returns {Promise<any>} */
 export function tryOut(command, values, options) {
     return ask(command, { ...values, dry_run: true }, options);
 }
 
-/** All pages of a command's list.
+/** Runs a command that returns a paginated list, and returns the items of all pages.
  * @param {string} command @param {Record<string, any>} [values] @param {number} [most]
  * @returns {Promise<any[]>} */
 export function askAll(command, values = {}, most) {
@@ -38,7 +38,8 @@ export function askAll(command, values = {}, most) {
 /** @param {string} id @returns {Promise<Event>} */
 export const askEvent = (id) => ask("event", { event: id });
 
-/** Who has the seat: the order, or null where nobody has.
+/** Returns the order that holds or has booked a seat, or null if there is none. It finds the order with a dry run of
+ * `cancel-seat`.
  * @param {string} event @param {string} seat @returns {Promise<Order|null>} */
 export async function orderAt(event, seat) {
     const found = await tryOut("cancel-seat", { event, seat }).catch((problem) => {

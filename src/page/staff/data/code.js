@@ -1,13 +1,13 @@
-/* The QR code of an order's address, drawn by the node. */
+/* Fetches the QR code for an order's ticket from the node. */
 import { publicPath } from "../../shared/paths.js";
 import { tabStore } from "../../shared/storage.js";
 
-// Guests have codes at one place, staff at the other; a node may have either.
+// A node may serve QR codes through the API or through the shop. The prefix that works is remembered.
 let roots = ["/v1", "/shop"];
 const PICTURE = "data:image/svg+xml;charset=utf-8,";
 
-/** As an address for an image; null where the node gives none. Asked for with what the login says, which an image
- * cannot do by itself.
+/** Returns an order's QR code as a data: URL, or null if the node does not provide one. The image is fetched here because an
+ * <img> element cannot send the Authorization header.
  * @param {string} order @returns {Promise<string|null>} */
 export async function askCode(order) {
     const login = tabStore.getItem("usher-staff");

@@ -1,4 +1,4 @@
-/* A chart, as `chart` and `add-chart --full` write it, as the seat map wants it. */
+/* Converts a seating chart, as returned by `chart` and `add-chart --full`, to the layout that the seat map needs. */
 import { ask } from "./ask.js";
 
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
@@ -7,7 +7,8 @@ import { ask } from "./ask.js";
 /** @typedef {{ sections: { name: string, rows: { name: string, seats: ChartSeat[] }[] }[],
  *   areas: { name: string, category: string, capacity: number }[] }} Chart */
 
-/** The chart's unit is whatever its author took: the map wants seat widths.
+/** Estimates the width of a seat as the median distance between neighbors. Charts use arbitrary units, but the map works in seat
+ * widths.
  * @param {ChartSeat[][]} rows */
 function widthOf(rows) {
     const gaps = rows.flatMap((seats) => seats.slice(1).map((seat, i) => Math.hypot((seat.x ?? 0) - (seats[i].x ?? 0),
@@ -33,7 +34,7 @@ export function layoutOf(chart) {
 /** @type {Map<string, Promise<Layout>>} */
 const known = new Map();
 
-/** The layout of a chart. Charts never change, so each is asked for once.
+/** Fetches the layout of a chart. Charts never change, so the result is cached.
  * @param {string} chart @returns {Promise<Layout>} */
 export function askLayout(chart) {
     let layout = known.get(chart);

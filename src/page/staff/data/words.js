@@ -1,4 +1,4 @@
-/* Names, seats and times, as people at a counter say them. */
+/* Formats names, seats and times for the box office. */
 import { formatTime, startOf } from "../../shared/time.js";
 
 export { startOf };
@@ -7,7 +7,7 @@ export { startOf };
 /** @typedef {import("./ask.js").Event} Event */
 /** @typedef {import("../../shared/time.js").Moment} Moment */
 
-// The page speaks English; the order of day and month, and the clock, are the reader's where they read English.
+// The box office is in English. Dates and times use the user's English locale if there is one, and en-GB otherwise.
 const locale = navigator.languages.find((one) => one.startsWith("en-")) ?? "en-GB";
 
 const DEVICE_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -29,10 +29,10 @@ export function titleOf(event) {
 /** @param {Moment|number} when @param {Intl.DateTimeFormatOptions} options */
 const format = (when, options) => formatTime(when, locale, options, zone);
 
-/** "19:30" @param {Moment|number} when */
+/** Formats a time of day, such as "19:30". @param {Moment|number} when */
 export const clock = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
 
-/** "Thu 24 Dec" @param {Moment|number} when */
+/** Formats a date, such as "Thu 24 Dec". @param {Moment|number} when */
 export const day = (when) => format(when, { weekday: "short", day: "numeric", month: "short" });
 
 /** Checks whether two moments are on the same date, in the time zone of the first.
@@ -42,14 +42,15 @@ function isSameDay(when, other) {
     return format(when, { dateStyle: "medium" }) === format(there, { dateStyle: "medium" });
 }
 
-/** "Thu 24 Dec, 19:30", with the year if it is not the current one. @param {Moment|number|null} when */
+/** Formats a date and time, such as "Thu 24 Dec, 19:30". The year is included unless it is the current one.
+ * @param {Moment|number|null} when */
 export function dayAndClock(when) {
     if (when === null) return "";
     const year = format(when, { year: "numeric" });
     return `${day(when)}${year === format(Date.now(), { year: "numeric" }) ? "" : ` ${year}`}, ${clock(when)}`;
 }
 
-/** Like dayAndClock, but shows only the time for a moment today. @param {Moment|number} when */
+/** Formats a date and time, but omits the date if it is today. @param {Moment|number} when */
 export const soon = (when) => isSameDay(when, Date.now()) ? clock(when) : dayAndClock(when);
 
 /** Checks whether an event is on today. Yesterday's events count until five in the morning.
@@ -59,15 +60,16 @@ export function isToday(event, now = Date.now()) {
     return start !== null && (isSameDay(start, now) || isSameDay(start, now - 5 * 3600000));
 }
 
-/** Refusals tell times in UTC; here they are read on the theatre's clock. @param {string} text */
+/** Rewrites the UTC timestamps in an error message in the venue's local time. @param {string} text */
 export function withClock(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => soon(Date.parse(stamp)));
 }
 
-/** How the customers of the counter are called: each is one of their own, or limits per customer would count them all as one. */
+/** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
+ * all counter sales together. */
 export const COUNTER = "counter-";
 
-/** Who it is, as well as we know: a name, an e-mail address, the customer's id.
+/** Returns the best available name for an order's customer: their name, their email address or their customer ID.
  * @param {{ customer: string, metadata?: any }} order */
 export function nameOf(order) {
     const { name, email } = order.metadata ?? {};
@@ -78,12 +80,13 @@ export function nameOf(order) {
 /** @param {{ metadata?: any }} order */
 export const mailOf = (order) => String(order.metadata?.email ?? "");
 
-/** "C4", "FLOOR × 3" @param {{ seat: string, count?: number, type?: string }} place */
+/** Formats a place, such as "C4" or "FLOOR × 3".
+ * @param {{ seat: string, count?: number, type?: string }} place */
 export function placeName(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");
 }
 
-/** "C4–C9, D1, FLOOR × 3": neighbours by number are told as one.
+/** Formats a list of places and merges consecutive seat numbers into ranges: "C4–C9, D1, FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }[]} places */
 export function placeNames(places) {
     /** @type {{ first: string, last: string, head: string, number: number, size: number, type?: string }[]} */
@@ -101,24 +104,26 @@ export function placeNames(places) {
         : `${first.replace(` (${type})`, "")}\u2060–\u2060${last}${type ? ` (${type})` : ""}`).join(", ");
 }
 
-/** An order's places at an event, or all of them. @param {Order} order @param {string} [event] */
+/** Returns an order's places at one event, or all of its places if no event is given.
+ * @param {Order} order @param {string} [event] */
 export const placesOf = (order, event) => event ? order.seats.filter((place) => place.event === event) : order.seats;
 
-/** @param {{ count?: number }[]} places */
+/** Returns the number of tickets in a list of places. @param {{ count?: number }[]} places */
 export const countOf = (places) => places.reduce((sum, place) => sum + (place.count ?? 1), 0);
 
-/** "1 seat", "3 seats" @param {number} n @param {string} one @param {string} [many] */
+/** Formats a count with its noun, such as "1 seat" or "3 seats".
+ * @param {number} n @param {string} one @param {string} [many] */
 export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
 
 export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, unpaid", booked: "sold", released: "released",
     cancelled: "cancelled", expired: "expired" });
 
-// A ticket's code is the order's address. A scanner may type for another keyboard, where "/" is "-".
-// The last match counts, because the host name or the sub-path may contain "orders" too.
+// Matches the order URL in a ticket's QR code. Any separator is accepted, because a scanner that is set to another keyboard
+// layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".
 const TICKET = /^.*\borders[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
 /** @param {string} text */
 export const isTicket = (text) => TICKET.test(text);
 
-/** The order's id in what a scanner typed, or a person. @param {string} text */
+/** Extracts the order ID from a scanned ticket URL or from typed text. @param {string} text */
 export const ticketOf = (text) => (TICKET.exec(text)?.[1] ?? text.trim()).toUpperCase();

@@ -1,4 +1,5 @@
-/* A field for Lua: numbered lines, and the line of a mistake shown. Tab leaves it, as it leaves every field. */
+/* A simple Lua editor with line numbers, auto-indent and a marker for the line with an error. Tab is not captured, so keyboard
+ * users can leave the field as usual. */
 import { fill, h } from "../../shared/dom.js";
 
 /** @param {{ name: string, changed: () => void }} options */
@@ -23,7 +24,7 @@ export function createEditor({ name, changed }) {
     let wrong = 0, drawn = "";
     function number() {
         const count = field.value.split("\n").length;
-        if (drawn === `${count} ${wrong}`) return; // most keys change no line's number
+        if (drawn === `${count} ${wrong}`) return; // Most keystrokes do not change the line numbers.
         drawn = `${count} ${wrong}`;
         fill(numbers, Array.from({ length: count }, (_, i) => h("span", { class: i + 1 === wrong ? "wrong" : null }, i + 1)));
         field.rows = Math.min(Math.max(count + 1, 12), 32);
@@ -37,12 +38,12 @@ export function createEditor({ name, changed }) {
             wrong = 0;
             number();
         },
-        /** Marks a line, 0: none. @param {number} line */
+        /** Marks a line as having an error. Pass 0 to clear the mark. @param {number} line */
         mark(line) {
             wrong = line;
             number();
         },
-        /** Puts the cursor into a line. @param {number} line */
+        /** Focuses the editor and selects a line. @param {number} line */
         jump(line) {
             const before = field.value.split("\n").slice(0, line - 1).join("\n").length + (line > 1 ? 1 : 0);
             field.focus();

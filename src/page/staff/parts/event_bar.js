@@ -1,11 +1,11 @@
-/* How full an event is, and what stands above all its views. */
+/* The header and the seat counts that all views of an event share. */
 import { fill, h } from "../../shared/dom.js";
 import { dayAndClock, startOf, titleOf } from "../data/words.js";
 import { addressOf } from "./go.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
-/** Seats and places of areas together. @param {Event} event */
+/** Returns an event's counts, with seats and standing places added together. @param {Event} event */
 export function totals(event) {
     const { counts, area_counts: areas } = event;
     const sum = (/** @type {"free"|"held"|"booked"} */ key) => counts[key] + (areas?.[key] ?? 0);
@@ -13,7 +13,8 @@ export function totals(event) {
     return { ...now, all: now.sold + now.held + now.free + now.blocked };
 }
 
-/** A bar that shows how full it is, with `update`. @param {Event} event */
+/** Creates a bar that shows the sold, held and blocked shares of an event. Call update() to refresh it.
+ * @param {Event} event */
 export function fullness(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
     const element = h("span", { class: "fullness", "aria-hidden": "true" }, sold, held, blocked);
@@ -29,7 +30,8 @@ export function fullness(event) {
     return { element, update };
 }
 
-/** The counts of an event in words, with `update`. @param {Event} event */
+/** Creates a list of an event's sold, held, available and blocked counts. Call update() to refresh it.
+ * @param {Event} event */
 export function countsLine(event) {
     const element = h("dl", { class: "counts" });
     /** @param {Event} now */
@@ -47,7 +49,8 @@ export function countsLine(event) {
 
 const VIEWS = [["", "Seats"], ["list", "Orders"], ["waiting", "Waiting list"]];
 
-/** Title, time, and the ways to the event's other views. @param {Event} event @param {string} here */
+/** Returns an event's header: its title, its start time and the tabs for its views. `here` is the current tab's path segment.
+ * @param {Event} event @param {string} here */
 export function eventHead(event, here) {
     return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
         h("p", { class: "soft" }, dayAndClock(startOf(event)), event.status === "open" ? "" : " · closed")),
@@ -56,7 +59,7 @@ export function eventHead(event, here) {
             "aria-current": part === here ? "page" : null }, name))));
 }
 
-/** The same with its counts, on top of a view without the map: nothing moves from view to view.
+/** Returns the header and counts for views without a seat map. It matches the map view, so nothing shifts between tabs.
  * @param {Event} event @param {string} here */
 export function eventTop(event, here) {
     return h("div", { class: "desk-top" }, eventHead(event, here), countsLine(event).element);

@@ -1,24 +1,24 @@
-/* From view to view. */
+/* Navigation and polling helpers for the box office views. */
 import { publicPath } from "../../shared/paths.js";
 
-/** Goes to another view without loading the page anew.
- * @param {string} address @param {any} [state] kept with this visit, also when the page is loaded again */
+/** Navigates to another view without reloading the page.
+ * @param {string} address @param {any} [state] Stored in the history entry, so it survives a reload. */
 export function go(address, state = null) {
     history.pushState(state, "", address);
     window.dispatchEvent(new PopStateEvent("popstate"));
 }
 
-/** An address below /staff, of any ids. @param {...string} parts */
+/** Builds a URL under /staff from path segments, which are escaped. @param {...string} parts */
 export const addressOf = (...parts) => publicPath(["/staff", ...parts.map(encodeURIComponent)].join("/"));
 
-/** Calls again and again while the page is seen. @param {number} ms @param {() => Promise<void>} work
- * @returns {() => void} ends it */
+/** Calls `work` every `ms` milliseconds while the page is visible. Calls never overlap.
+ * @param {number} ms @param {() => Promise<void>} work @returns {() => void} A function that stops the polling. */
 export function repeat(ms, work) {
     let busy = false;
     const timer = setInterval(async () => {
         if (busy || document.hidden) return;
         busy = true;
-        await work().catch(() => {}); // what is shown stays; the bar above tells that no answer comes
+        await work().catch(() => {}); // The view keeps its old data, and the top bar reports a lost connection.
         busy = false;
     }, ms);
     return () => clearInterval(timer);

@@ -1,4 +1,4 @@
-/* What went wrong, where it happened, and what to do; and questions before what cannot be taken back. */
+/* Error messages and confirmation dialogs for the box office. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { withClock } from "../data/words.js";
@@ -9,7 +9,7 @@ const SENTENCES = /** @type {Record<string, string>} */ ({
     NOPERM: "You do not have permission to do this.",
 });
 
-/** @param {string} text */
+/** Capitalizes the first letter of a text. @param {string} text */
 const sentence = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
 
 /** Returns an error's hint without the parts that are meant for the command line: those with an option, and the
@@ -21,25 +21,26 @@ export function hintOf(error) {
     return parts.filter((part) => !/--\w/.test(part)).map(withClock).join("; ") || undefined;
 }
 
-/** @param {unknown} error */
+/** Returns the message and the hint that staff see for an error. @param {unknown} error */
 export function wordsOf(error) {
     if (!(error instanceof Problem)) return { text: "Something went wrong. Please reload the page.", hint: String(error) };
     const known = SENTENCES[error.code];
     return { text: known ?? sentence(withClock(error.detail)), hint: known ? error.detail : hintOf(error) };
 }
 
-/** A refusal in place.
+/** Returns an alert box that describes an error.
  * @param {unknown} error
- * @param {...(import("../../shared/dom.js").Child)} more such as a button for what is possible instead */
+ * @param {...(import("../../shared/dom.js").Child)} more Extra content, such as a button that offers an alternative. */
 export function problemBox(error, ...more) {
     const { text, hint } = wordsOf(error);
     return h("div", { class: "note bad problem", role: "alert" }, h("p", null, h("strong", null, text)),
         hint && h("p", { class: "small" }, sentence(hint)), more);
 }
 
-/** Asks before something is done. Resolves to whether it shall be.
- * @param {string} question @param {string} verb the button's words: "Cancel 2 seats"
- * @param {{ text?: import("../../shared/dom.js").Child, danger?: boolean, dismiss?: string }} [options]
+/** Shows a confirmation dialog and resolves to true if the user confirms.
+ * @param {string} question @param {string} verb The label of the confirm button, such as "Cancel 2 seats".
+ * @param {{ text?: import("../../shared/dom.js").Child, danger?: boolean, dismiss?: string }} [options] `dismiss` is the label
+ * of the other button.
  * @returns {Promise<boolean>} */
 export function confirmed(question, verb, options = {}) {
     return new Promise((resolve) => {
@@ -56,7 +57,7 @@ export function confirmed(question, verb, options = {}) {
     });
 }
 
-/** Runs what a button does: it is busy meanwhile, and a refusal appears in `place`.
+/** Runs a button's action. The button is disabled until the action finishes, and any error is shown in `place`.
  * @param {HTMLButtonElement|null} button @param {Element} place @param {() => Promise<void>} work */
 export async function carryOut(button, place, work) {
     place.replaceChildren();

@@ -1,7 +1,7 @@
-/* Rules that are often wanted, to be put into the policy by a click. See docs/reference/lua-api.md. */
+/* Common rules that staff can add to the policy with one click. See docs/reference/lua-api.md. */
 import { h } from "../../shared/dom.js";
 
-/** @type {[string, string][]} what it does, and its Lua */
+/** The label and the Lua source of each rule. @type {[string, string][]} */
 export const READY = [
     ["Limit each customer to 6 seats", "rules.max_per_customer(6)"],
     ["Prevent single empty seats", "rules.no_orphans { aisles = true }"],
@@ -12,7 +12,8 @@ export const READY = [
     ["Sell whole tables only", "rules.whole_tables {}"],
 ];
 
-/** Puts a rule first into the policy's list of rules; null where there is none to put it into.
+/** Returns the policy source with a rule inserted at the start of its `rules` list, which is created if necessary. Returns null
+ * if the source has neither a `rules` list nor a `policy` table.
  * @param {string} source @param {string} rule */
 export function withRule(source, rule) {
     const code = source.replace(/--[^\n]*/g, (comment) => " ".repeat(comment.length));

@@ -1,11 +1,11 @@
-/* What a policy would have made of the requests that there were. */
+/* The report of a rehearsal, which shows how a new policy would have handled past requests. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { plural, soon } from "../data/words.js";
 
 /** @typedef {{ count: number, seats: number, money: number }} Sum */
 
-/** How many requests, and what that means for seats and money.
+/** The kinds of difference: the report's field, its label, and a function that describes the amount of money involved.
  * @type {[string, string, (sum: string, more: boolean) => string][]} */
 const KINDS = [["refused_now", "would be rejected", (sum) => `worth ${sum}`],
     ["granted_now", "would be accepted instead of rejected", (sum) => `worth ${sum}`],
@@ -13,10 +13,10 @@ const KINDS = [["refused_now", "would be rejected", (sum) => `worth ${sum}`],
     ["other_price", "would have a different price", (sum, more) => `${sum} ${more ? "more" : "less"} in total`],
     ["other_hold", "would have a different hold time", () => ""]];
 
-/** A request without the notes that came with it. @param {string} command */
+/** Removes the --metadata option from a command line, to keep it short. @param {string} command */
 const short = (command) => command.replace(/--metadata (\{([^{}]|\{[^{}]*\})*\}|'[^']*'|\S+) /, "");
 
-/** @param {any} one */
+/** Returns the table row for one example request. @param {any} one */
 function example(one) {
     return h("tr", null, h("td", { class: "request" }, short(one.command)),
         h("td", null, one.was === "granted" ? "accepted" : "rejected"),
@@ -24,7 +24,8 @@ function example(one) {
             one.message && h("small", { class: "below" }, one.message)));
 }
 
-/** @param {any} report @param {string|null} currency of the theatre's events, where it is one */
+/** Returns the report as a section of the page.
+ * @param {any} report @param {string|null} currency The currency of all events, or null if they differ. */
 export function rehearsalReport(report, currency) {
     const differ = KINDS.filter(([key]) => report[key]?.count > 0);
     const head = report.requests === 0 ? "There were no requests in this period."

@@ -1,16 +1,18 @@
-/* Tables. A column has a name, and a class for all its cells: "number", "wide" (left out where there is no room), "no-print". */
+/* Table helpers. A column has a heading and an optional CSS class for its cells: "number", "wide" (hidden on narrow screens) or
+ * "no-print". */
 import { h } from "../../shared/dom.js";
 
 /** @typedef {import("../../shared/dom.js").Child} Child */
 /** @typedef {[name: string, look?: string]} Column */
 
-/** @param {Column[]} columns @param {HTMLElement} body @param {Child} [caption] */
+/** Returns a table with column headings and the given body.
+ * @param {Column[]} columns @param {HTMLElement} body @param {Child} [caption] */
 export function sheet(columns, body, caption) {
     const heads = columns.map(([name, look]) => name ? h("th", { scope: "col", class: look }, name) : h("td", { class: look }));
     return h("div", { class: "sheet" }, h("table", null, caption, h("thead", null, h("tr", null, heads)), body));
 }
 
-/** One line; its first cell with a name is what the line is about.
+/** Returns a table row. The cell in the first column that has a heading becomes the row header.
  * @param {Column[]} columns @param {(Child|Child[])[]} cells @param {string|null} [look] */
 export function line(columns, cells, look) {
     const about = columns.findIndex(([name]) => name !== "");

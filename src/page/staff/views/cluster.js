@@ -1,4 +1,4 @@
-/* The machines that sell: who leads, who lags, and what is wrong with them and what to do. */
+/* The cluster view. It shows each node's role and replication lag, and the results of the `doctor` checks. */
 import { fill, h } from "../../shared/dom.js";
 import { ask } from "../data/ask.js";
 import { plural } from "../data/words.js";
@@ -13,7 +13,7 @@ const WORDS = /** @type {Record<string, string>} */ ({ ok: "OK", warn: "warning"
 const COLUMNS = [["Node"], ["Role"], ["Lag", "number wide"], ["Write latency", "number wide"], ["Uptime", "wide"],
     ["Version", "wide"], ["", "number"]];
 
-/** @param {number} seconds */
+/** Formats a duration in a single unit, such as "5 minutes" or "3 days". @param {number} seconds */
 function duration(seconds) {
     if (seconds < 120) return plural(Math.round(seconds), "second");
     if (seconds < 7200) return plural(Math.round(seconds / 60), "minute");
@@ -25,7 +25,7 @@ export async function open({ user }) {
     const nodes = h("tbody"), checks = h("ul", { class: "checks" }), fault = h("div"),
         sum = h("p", { class: "soft", role: "status" });
 
-    /** @param {any} node */
+    /** Returns a button that transfers leadership to a node. @param {any} node */
     function lead(node) {
         const button = h("button", { id: `lead-${node.address}` }, "Make leader");
         button.onclick = () => carryOut(button, fault, async () => {

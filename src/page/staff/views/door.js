@@ -1,5 +1,5 @@
-/* The door. A phone is put on duty for an event; from then on a ticket's link, opened by its camera, leads here and
- * lets the party in. The answer is told by a word, a sign and a colour, large enough for an outstretched arm. */
+/* The check-in view. Staff start check-in for an event on a device. After that, opening a ticket's link on that device leads here
+ * and admits the guests. The result is shown as text, an icon and a color, large enough to read at arm's length. */
 import { newKey, Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { ask, askAll, orderAt } from "../data/ask.js";
@@ -12,13 +12,14 @@ import { carryOut, hintOf, problemBox } from "../parts/problem.js";
 /** @typedef {import("../login.js").Duty} Duty */
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Event} Event */
-/** How `admit` and `admissions` tell of an order.
+/** An order's check-in status, as returned by `admit` and `admissions`.
  * @typedef {{ order: string, event: string, customer: string, places: number, admitted: number,
  *   seats: { seat: string, type?: string, count?: number, admitted: number, admitted_at?: number, door?: string }[] }} Party */
 
 const COUNT_EVERY_MS = 10000;
 
-/** @param {"go"|"stop"} look @param {string} word @param {...import("../../shared/dom.js").Child} more */
+/** Returns the large result panel, and announces its heading to screen readers.
+ * @param {"go"|"stop"} look @param {string} word @param {...import("../../shared/dom.js").Child} more */
 function verdict(look, word, ...more) {
     announce(word, "assertive");
     return h("section", { class: `verdict ${look}`, "aria-label": word },
@@ -26,7 +27,7 @@ function verdict(look, word, ...more) {
         h("h1", null, word), ...more);
 }
 
-/** The party is in; those who are not here can be taken back one by one.
+/** Returns the result panel for a successful check-in. Each seat is a button that undoes or repeats its check-in.
  * @param {Duty} duty @param {Party} party @param {Order|null} order */
 function welcome(duty, party, order) {
     const fault = h("div"), seats = h("ul", { class: "seats" });
@@ -50,7 +51,7 @@ function welcome(duty, party, order) {
             && h("p", { class: "small" }, "If someone has not arrived, tap their seat to undo the check-in."));
 }
 
-/** Why not, in the words that the door needs.
+/** Returns the result panel that explains why a check-in failed.
  * @param {unknown} error @param {Order|null} order @param {Map<string, Event>} events */
 function refusal(error, order, events) {
     if (!(error instanceof Problem)) return verdict("stop", "Check-in failed", problemBox(error));
@@ -73,14 +74,16 @@ function refusal(error, order, events) {
     return verdict("stop", "Check-in failed", h("p", null, detail), hint && h("p", { class: "small" }, hint));
 }
 
-/** The key of this visit: a page that is loaded again asks for the same thing, not for a second admission. */
+/** Returns an idempotency key that is tied to the current history entry. Reloading the page then repeats the same request instead
+ * of checking the ticket in a second time. */
 function visitKey() {
     const key = history.state?.admit ?? newKey();
     history.replaceState({ admit: key }, "");
     return key;
 }
 
-/** @param {string} id @param {Duty} duty @param {Map<string, Event>} events */
+/** Checks in an order and returns the result panel.
+ * @param {string} id @param {Duty} duty @param {Map<string, Event>} events */
 async function letIn(id, duty, events) {
     const values = { order: id, event: duty.event, door: duty.door || undefined };
     const [party, order] = await Promise.all([
@@ -90,7 +93,8 @@ async function letIn(id, duty, events) {
     return party instanceof Error ? refusal(party, order, events) : welcome(duty, party, order);
 }
 
-/** A party of whom some are in already is let in by its seats. @param {string} id @param {Duty} duty */
+/** Returns a button that admits the remaining guests of an order, or null unless the order is partly checked in.
+ * @param {string} id @param {Duty} duty */
 async function others(id, duty) {
     const [party] = /** @type {Party[]} */ (await ask("admissions", { event: duty.event, order: id }).catch(() => []));
     const left = party?.seats.filter((seat) => seat.admitted < (seat.count ?? 1)) ?? [];
@@ -107,7 +111,8 @@ async function others(id, duty) {
     return place;
 }
 
-/** By hand: an order's id, a seat, or a name. A hand scanner types here, too. @param {Duty} duty */
+/** Returns the form that finds a ticket by order ID, seat or name. Handheld scanners also type into its field.
+ * @param {Duty} duty */
 function byHand(duty) {
     const field = h("input", { type: "search", id: "ticket", autocomplete: "off", autocapitalize: "characters",
         enterkeyhint: "go" });
@@ -127,7 +132,7 @@ function byHand(duty) {
             go(addressOf("door", exact.order));
             return;
         }
-        document.querySelector(".verdict")?.remove(); // it was somebody else's
+        document.querySelector(".verdict")?.remove(); // The result on screen belongs to the previous guest.
         orders ??= await askAll("orders", { event: duty.event, status: "booked" });
         const found = orders.filter((order) => nameOf(order).toLocaleLowerCase().includes(text.toLocaleLowerCase())).slice(0, 20);
         fill(fault, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, `No tickets found for “${text}”.`)
@@ -135,7 +140,7 @@ function byHand(duty) {
                 h("a", { href: addressOf("door", order.order) },
                 h("strong", null, h("bdi", null, nameOf(order))), h("span", null, placeNames(order.seats)))))));
     });
-    // Ready for the next scan; on a phone the keyboard would cover the answer.
+    // Focus the field for the next scan, except on touch devices, where the keyboard would cover the result.
     if (matchMedia("(hover: hover)").matches) setTimeout(() => field.focus({ preventScroll: true }));
     return h("form", { class: "stack by-hand", onsubmit(/** @type {SubmitEvent} */ event) {
         event.preventDefault();
@@ -143,7 +148,8 @@ function byHand(duty) {
     } }, h("label", { for: "ticket" }, "Ticket, seat or name"), h("div", { class: "line search" }, field, button), fault);
 }
 
-/** How many are in, of how many sold. @param {Duty} duty @param {Event} event */
+/** Creates the counter that shows how many of the sold tickets have been checked in.
+ * @param {Duty} duty @param {Event} event */
 function counter(duty, event) {
     const inside = h("strong", null, "–"), sold = h("span", null, "");
     async function refresh() {
@@ -156,7 +162,7 @@ function counter(duty, event) {
     return { element: h("p", { class: "inside", role: "status" }, inside, sold), refresh };
 }
 
-/** Which event, and which door. @param {Event[]} events */
+/** Returns the form that starts check-in for an event and a door. @param {Event[]} events */
 function begin(events) {
     const near = [...events].filter((event) => event.status === "open" || isToday(event))
         .sort((a, b) => Number(isToday(b)) - Number(isToday(a))

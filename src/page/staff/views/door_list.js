@@ -1,4 +1,4 @@
-/* All orders of an event: to look through, to print for the door, and as a file for spreadsheets. */
+/* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { askAll, askEvent } from "../data/ask.js";
@@ -10,17 +10,18 @@ import { addressOf } from "../parts/go.js";
 import { line, sheet } from "../parts/table.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
-/** A line of the list.
- * @typedef {{ order: Order, name: string, seats: string, labels: string[], places: number, admitted: number, since:
- * number }} Entry */
+/** One row of the list. `since` is the time of the latest check-in, or 0 if there is none.
+ * @typedef {{ order: Order, name: string, seats: string, labels: string[], places: number, admitted: number,
+ *   since: number }} Entry */
 
-const SHOWN_MAX = 500; // a longer list is searched, and printed whole
+const SHOWN_MAX = 500; // The most rows shown on screen. Searching and printing cover the whole list.
 
 const names = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
 /** @type {Record<string, (a: Entry, b: Entry) => number>} */
 const ORDERS = { name: (a, b) => names.compare(a.name, b.name), seat: (a, b) => names.compare(a.seats, b.seats) };
 
-/** @param {string} event @returns {Promise<Entry[]>} */
+/** Fetches an event's held and booked orders with their check-in status.
+ * @param {string} event @returns {Promise<Entry[]>} */
 async function entriesOf(event) {
     const [orders, admissions] = await Promise.all([askAll("orders", { event, status: "live" }),
         askAll("admissions", { event })]);
@@ -47,7 +48,7 @@ function lineOf({ order, name, seats, places, admitted, since }, event) {
             order.price > 0 ? money(order.price, order.currency) : "", order.order], order.status);
 }
 
-/** @param {Entry[]} entries @param {string} title @param {string} event */
+/** Downloads the list as a CSV file. @param {Entry[]} entries @param {string} title @param {string} event */
 function save(entries, title, event) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
         ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order"],

@@ -1,5 +1,5 @@
-/* A new event: what it is called, when it is, and its house, from a plan's file or one that is there. The house is drawn
- * with what was understood before anything is added. */
+/* The form that creates an event from a title, a start time and a new or existing seating plan. A preview shows how the node
+ * interpreted the plan before anything is saved. */
 import { fill, h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { ask, askAll, tryOut } from "../data/ask.js";
@@ -11,15 +11,17 @@ import { carryOut, problemBox } from "../parts/problem.js";
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 
 const READ_AFTER_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
-/** A workbook grows by a third when it is sent as base64. */
+/** The limit for workbooks is lower, because base64 encoding makes them a third larger. */
 const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
 const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
 
-/** "Hamlet, the film!" becomes "hamlet-the-film". @param {string} title */
+/** Converts a title to an event ID. For example, "Hamlet, the film!" becomes "hamlet-the-film".
+ * @param {string} title */
 const idOf = (title) => title.toLocaleLowerCase().normalize("NFKD").replace(/[^\p{L}\p{N}]+/gu, "-").replace(/^-+|-+$/g,
     "").slice(0, 40);
 
-/** Text of a file, whatever a spreadsheet has saved it as. @param {File} file */
+/** Reads a text file in any encoding that spreadsheets commonly export: UTF-16, UTF-8 or Windows-1252.
+ * @param {File} file */
 async function textOf(file) {
     const bytes = new Uint8Array(await file.arrayBuffer());
     const utf16 = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff
@@ -49,7 +51,7 @@ function dataUrlOf(file) {
     });
 }
 
-/** The house as it will be, with counts and remarks. */
+/** Creates the preview pane, which shows either a message or a seat map with its totals and import notes. */
 function preview() {
     const element = h("section", { class: "preview", "aria-label": "Preview", "aria-live": "polite" });
     /** @type {ReturnType<typeof createSeatMap>|null} */

@@ -1,4 +1,4 @@
-/* The theatre's rules: written here, checked, rehearsed on the requests that there were, deployed, and taken back. */
+/* The policy editor. Admins can edit and check the policy, rehearse it against past requests, deploy it and roll it back. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { ask, askAll } from "../data/ask.js";
@@ -12,14 +12,16 @@ import { rehearsalReport } from "../parts/rehearsal.js";
 
 const MAIN = "policy.lua", DAY_MS = 86400000;
 
-/** The files of a version. Of version 0, the default, its policy alone: the default commands are no part of it.
+/** Fetches the source files of a policy version. For version 0, the default, only the policy file is returned, because the
+ * default commands are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
     const { files } = await ask("policies", { version });
     return version === 0 ? { [MAIN]: files[MAIN] } : files;
 }
 
-/** Where the mistake is, when the refusal names a line. @param {unknown} error */
+/** Returns the file and line that an error message refers to, or null if it names none.
+ * @param {unknown} error */
 function placeOf(error) {
     const found = error instanceof Problem ? /([\w/-]+\.lua):(\d+):/.exec(error.detail) : null;
     return found && { file: found[1], line: Number(found[2]) };
@@ -140,7 +142,7 @@ export async function open() {
             h("aside", { "aria-label": "Versions" }, h("h2", null, "Versions"), history))) };
 }
 
-/** A difference as `policy diff` writes it, with what was added and taken out marked. @param {string} text */
+/** Renders the output of `policy diff`, with added and removed lines highlighted. @param {string} text */
 function difference(text) {
     return h("pre", { class: "difference", tabindex: 0 }, text.split("\n").map((line) => {
         const look = /^[+-]{3} /.test(line) ? "file" : line.startsWith("+") ? "added" : line.startsWith("-") ? "gone" : null;

@@ -1,4 +1,4 @@
-/* Orders by whatever somebody at the counter has: a name, an e-mail address, a seat, an order's id. */
+/* The order search. It finds orders by name, email address, customer ID, seat or order ID. */
 import { Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -14,19 +14,23 @@ import { line, sheet } from "../parts/table.js";
 const EVENTS_MAX = 12, SHOWN_MAX = 100;
 const ID = /^[^\s:*=/,-][^\s:*=/,]{0,127}$/;
 
-/** What is not there is no fault of a search. @template T @param {Promise<T>} asked @param {T} none */
+/** Resolves to `none` if a lookup fails because the ID is unknown or malformed.
+ * @template T @param {Promise<T>} asked @param {T} none */
 const orNone = (asked, none) => asked.catch((problem) => {
     if (problem instanceof Problem && ["NOTFOUND", "BADARG"].includes(problem.code)) return none;
     throw problem;
 });
 
-/** Today's events, then the next ones, then those of the last days. @param {Event[]} events */
+/** Returns the events whose orders are searched: today's events first, and then those closest in time.
+ * @param {Event[]} events */
 function near(events) {
     const now = Date.now(), far = (/** @type {Event} */ event) => Math.abs((startOf(event)?.getTime() ?? now) - now);
     return [...events].sort((a, b) => Number(isToday(b)) - Number(isToday(a)) || far(a) - far(b)).slice(0, EVENTS_MAX);
 }
 
-/** @param {string} text @param {Event[]} events @returns {Promise<Order[]>} */
+/** Returns the orders that match a search text. IDs are looked up directly, while names, email addresses and seats are matched
+ * only in the nearest events.
+ * @param {string} text @param {Event[]} events @returns {Promise<Order[]>} */
 async function search(text, events) {
     const wanted = text.toLocaleLowerCase(), id = ID.test(text), ticket = ticketOf(text);
     const [byId, byCustomer, ...lists] = await Promise.all([

@@ -1,4 +1,4 @@
-/* Tickets on paper: one order's, or all of an event's. The code is the order's address, as on the buyer's own ticket. */
+/* Printable tickets for one order or for a whole event. The QR code holds the order's URL, as on the buyer's own ticket. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { addressOf } from "../parts/go.js";

@@ -1,4 +1,4 @@
-/* What is on today, and how it sells; then what comes, and what has been. */
+/* The box office's start page. It shows today's events with their sales, followed by upcoming and past events. */
 import { readAll } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -11,7 +11,9 @@ import { addressOf, repeat } from "../parts/go.js";
 
 const EVERY_MS = 2000, TAKINGS_EVERY = 8, TAKINGS_SEATS_MAX = 3000;
 
-/** What was taken for an event's booked seats; null where seats cost nothing. @param {Event} event */
+/** Returns the formatted revenue from an event's bookings. Returns null if it is zero, or if there are too many bookings to
+ * fetch.
+ * @param {Event} event */
 async function takingsOf(event) {
     if (totals(event).sold > TAKINGS_SEATS_MAX) return null;
     const orders = await askAll("orders", { event: event.event, status: "booked" });
@@ -24,7 +26,8 @@ async function takingsOf(event) {
     return sum > 0 ? money(sum, event.currency) : null;
 }
 
-/** @param {Event} event @param {boolean} large */
+/** Creates the list item for an event. Today's events use the large layout.
+ * @param {Event} event @param {boolean} large */
 function card(event, large) {
     const bar = fullness(event), counts = countsLine(event), start = startOf(event);
     const takings = h("span", { class: "takings" });
@@ -43,7 +46,7 @@ function card(event, large) {
         h("span", { class: "what" }, name, note, takings), bar.element, counts.element) };
 }
 
-/** Today's first, then what comes, then what was. @param {Event[]} events */
+/** Splits events into today's, upcoming and past events. @param {Event[]} events */
 function sort(events) {
     const now = Date.now();
     const at = (/** @type {Event} */ event) => startOf(event)?.getTime() ?? Infinity;

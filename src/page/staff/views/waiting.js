@@ -1,4 +1,4 @@
-/* Who waits for seats of an event, first in line first. Seats that come free go to them by themselves. */
+/* An event's waiting list, in queue order. The node automatically offers seats to these customers as they become available. */
 import { fill, h } from "../../shared/dom.js";
 import { ask, askAll, askEvent } from "../data/ask.js";
 import { plural, soon, titleOf } from "../data/words.js";
