@@ -347,7 +347,7 @@ describe("access control", function()
             if not ok and why and why:find("^BUSY") then busy = busy + 1 end
             one:close()
         end
-        assert.truthy(busy > 0, "a bounded number of logins waits")
+        assert.truthy(busy > 0, "the number of waiting logins is limited")
     end)
 
     it("creates slow hashes with fresh salts, and rejects empty or overlong passwords", function()

@@ -273,7 +273,7 @@ describe("a cluster that grows and shrinks", function()
             for _ = 1, 8 do
                 local running = process.start({ cluster.usher, name, address, "--timeout", "30", "--at",
                     c:addresses() }, { out = c.dir .. "/change" })
-                process.wait_for(name .. " ends", 60, function()
+                process.wait_for(name .. " finishes", 60, function()
                     kill_leader()
                     return running:ended()
                 end)
@@ -286,9 +286,9 @@ describe("a cluster that grows and shrinks", function()
                         return killed >= changes // 2
                     end) -- On a fast machine, a change can finish before the next kill is due.
                 end
-                assert.truthy(said:find("\n?%u+ [^\n]*;"), "no way forward: " .. said)
+                assert.truthy(said:find("\n?%u+ [^\n]*;"), "the error has no hint: " .. said)
             end
-            error(name .. " " .. address .. " never came through\n" .. c:logs())
+            error(name .. " " .. address .. " never succeeded\n" .. c:logs())
         end
 
         for _, size in ipairs { 5, 7 } do

@@ -37,7 +37,7 @@ describe("client libraries", function()
 
     local function wait_for_line(started)
         for _, one in ipairs(started) do
-            process.wait_for(one.client.name .. " has begun", 60, function()
+            process.wait_for(one.client.name .. " has started", 60, function()
                 return one.program:output():find("\n"), one.program:output()
             end)
         end

@@ -39,7 +39,7 @@ describe("a one-way network partition", function()
             return false
         end
         for _, seat in ipairs(booked) do
-            assert.equal("booked", reply.taken[seat], "a read from the past: " .. seat .. " is missing")
+            assert.equal("booked", reply.taken[seat], "a stale read: " .. seat .. " is missing")
         end
         return true
     end

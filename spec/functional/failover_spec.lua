@@ -99,7 +99,7 @@ local function verify(c, work)
         end
     end
     for _, refusal in ipairs(work.refused) do
-        error(refusal.seat .. " was refused (" .. refusal.why .. "), though only its own retries wanted it")
+        error(refusal.seat .. " was rejected (" .. refusal.why .. "), but no other request competed for it")
     end
     assert(count > 0, "nothing was acknowledged")
     return count

@@ -27,12 +27,12 @@ describe("streaming commands", function()
         end
         how(c)
         for i, follower in ipairs(running) do
-            process.wait_for(FOLLOWERS[i][1] .. " asks the next node", seconds, function()
+            process.wait_for(FOLLOWERS[i][1] .. " connects to the next node", seconds, function()
                 return follower:output():find("asking " .. c.nodes[2].address, 1, true)
             end)
         end
         for i, follower in ipairs(running) do
-            process.wait_for(FOLLOWERS[i][1] .. " shows what comes", 10, function()
+            process.wait_for(FOLLOWERS[i][1] .. " prints new changes", 10, function()
                 c:call(2, "hold", "1", "ann", seat) -- Repeated, because `watch` may still be reconnecting.
                 c:call(2, "cancel-seat", "1", seat)
                 return follower:output():find(seat, 1, true)

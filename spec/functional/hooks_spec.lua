@@ -368,7 +368,7 @@ describe("node scripts", function()
         local seen = {}
         for n, entry in ipairs(lines(c, node, "each")) do
             assert.is_nil(seen[entry.index],
-                ("entry %d told twice (line %d of %d before)"):format(entry.index, n, before))
+                ("entry %d delivered twice (line %d of %d before)"):format(entry.index, n, before))
             seen[entry.index] = true
         end
         assert.equal(2, #lines(c, node, "start"))

@@ -148,7 +148,7 @@ describe("a cluster without a majority", function()
         if reply then
             local taken = require "cjson".decode(reply).taken
             for k = 30, n - 1 do
-                assert.equal("booked", taken["A" .. k], "a read from the past: A" .. k .. " is missing")
+                assert.equal("booked", taken["A" .. k], "a stale read: A" .. k .. " is missing")
             end
         else
             assert.truthy(tostring(why):find("^%u+ "), why)

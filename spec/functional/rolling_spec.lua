@@ -123,7 +123,7 @@ describe("a graceful shutdown", function()
         local log = c.nodes[leader].process:output()
         local said = log:match("SIGTERM: stopping(.*)$")
         assert.truthy(said and said:find("follower, leader is " .. status.leader, 1, true),
-            "it did not live to follow its successor:\n" .. log:sub(-1500))
+            "it exited before it followed the new leader:\n" .. log:sub(-1500))
         c:start(leader)
         c:ready()
     end)
@@ -159,7 +159,7 @@ describe("a graceful shutdown", function()
                 return
             end
         end
-        error("no answer during five stops: " .. tostring(why))
+        error("no response in five shutdowns: " .. tostring(why))
     end)
 
     it("does not wait for a client that neither reads nor closes", function()

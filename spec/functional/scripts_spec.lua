@@ -26,7 +26,7 @@ describe("scripts", function()
     local function run(text, ...) return usher { "run", script(text), ... } end
 
     local function task(name)
-        return process.wait_for(name .. " is at work", 10, function()
+        return process.wait_for(name .. " is running", 10, function()
             for _, row in ipairs(c:must(1, "ps")) do
                 if row.name:find(name, 1, true) then return row end
             end

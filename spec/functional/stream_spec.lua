@@ -79,8 +79,8 @@ describe("a stream of changes", function()
                     if why ~= "timeout" then self.cut() end
                     return
                 end
-                assert(change.changes, "the log has all of it: " .. json.encode(change))
-                assert(change.index > self.index, "it goes back")
+                assert(change.changes, "expected changes, not a full state: " .. json.encode(change))
+                assert(change.index > self.index, "the index went backwards")
                 self.index = change.index
                 for _, item in ipairs(change.changes) do
                     self.told[#self.told + 1] = ("%d %s %s"):format(change.index, item.seat, item.status)

@@ -300,7 +300,7 @@ describe("every interface", function()
             local out = c.dir .. "/reader"
             local pipe = process.start({ "/bin/sh", "-c", "$USHER " .. program .. " | head -n 2" },
                 { out = out, env = { USHER = cluster.usher, USHER_ADDR = c.nodes[1].address } })
-            process.wait_for(program .. " ends", 20, function()
+            process.wait_for(program .. " exits", 20, function()
                 c:must(1, "block", "read", "A1")
                 c:must(1, "unblock", "read", "A1")
                 return pipe:ended()

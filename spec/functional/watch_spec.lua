@@ -124,7 +124,7 @@ describe("following the cluster", function()
             return r.index >= truth.index or nil, r.index
         end)
         assert.same(truth.taken, r.status)
-        assert.is_true(r.resumed >= 2, "it went on through another node")
+        assert.is_true(r.resumed >= 2, "the reader resumed on another node")
         r.close()
         c:start(leader)
         c:ready()
@@ -332,7 +332,7 @@ describe("following the cluster", function()
             local answer = json.decode(line)
             if answer.customer:find("console", 1, true) then orders[#orders + 1] = answer end
         end
-        assert.equal(20, #orders, "every command has its answer, and one only")
+        assert.equal(20, #orders, "every command has exactly one response")
         for i, order in ipairs(orders) do
             assert.equal("booked", order.status)
             assert.equal("booked", taken["C" .. i])

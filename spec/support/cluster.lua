@@ -216,7 +216,7 @@ function Cluster:close()
         local text = node.process and node.process:output() or ""
         if text:find("ERROR: AddressSanitizer", 1, true) or text:find("runtime error:", 1, true) or
             text:find("assertion failed", 1, true) or text:find("LeakSanitizer", 1, true) then
-            dirty = ("node %d: a sanitizer or an assertion spoke"):format(i - 1)
+            dirty = ("node %d: a sanitizer or an assertion reported an error"):format(i - 1)
         end
     end
     if dirty then error(dirty .. "\n" .. self:logs(), 2) end

@@ -58,7 +58,7 @@ function M.wait_voters(c, i, ids, seconds)
     table.sort(want)
     process.wait_for("the voters are " .. table.concat(want, " "), seconds or 30, function()
         local ok, list, learners = pcall(M.voters, c, i)
-        if not ok then return nil, "no answer" end
+        if not ok then return nil, "no response" end
         return learners == 0 and table.concat(list, " ") == table.concat(want, " "), table.concat(list, " ")
     end)
 end

@@ -79,7 +79,7 @@ function M.booked(shop)
 end
 
 function M.wait_for_orders(c, shop, orders)
-    local ok, why = pcall(process.wait_for, #orders .. " bookings are told", 40, function()
+    local ok, why = pcall(process.wait_for, #orders .. " bookings are delivered", 40, function()
         return #M.booked(shop) >= #orders, #M.booked(shop) .. " of them"
     end)
     if not ok then error(why .. "\n" .. c:logs(), 2) end

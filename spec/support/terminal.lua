@@ -56,7 +56,7 @@ end
 --- input.
 function Terminal:line_taken(text)
     self:line(text)
-    process.wait_for("the line is taken", 20, function()
+    process.wait_for("the line is read", 20, function()
         local _, lines = self:screen():gsub("\n", "")
         return tonumber(tmux(self, "display-message", "-p", "#{cursor_y}"):match("%d+")) >= lines
     end)

@@ -37,7 +37,7 @@ if ($scenario === 'talk') {
         echo $name, ' ', implode(' ', array_map($status, $redis->exec())), "\n";
     }
 } elseif ($scenario === 'subscribe') {
-    // The library does not tell when it has subscribed. Behind an index nothing is missed meanwhile.
+    // phpredis does not report when the subscription is active, so subscribe after an index to miss nothing.
     $index = json_decode($redis->rawCommand('SEATS', '1', '--linearizable'))->index;
     echo "subscribed\n";
     try {
@@ -46,7 +46,7 @@ if ($scenario === 'talk') {
             $redis->close();
         });
     } catch (RedisException $e) {
-        exit; // how version 5 ends a subscription
+        exit; // Version 5 ends a subscription with this exception.
     }
 } else {
     for ($i = 0; $i < 8; $i++) {
