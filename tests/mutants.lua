@@ -151,7 +151,7 @@ return {
         test = "test_cluster_order", case = "test_votes_before_messages",
     },
     {
-        name = "cut-append-vouches", breaks = "a truncated append does not confirm a newer entry (invariant D3)",
+        name = "cut-append-vouches", breaks = "a truncated append does not confirm a newer entry",
         file = "src/cluster/raft/raft_append.c",
         from = "        cut_appends(c, index);\n", to = "        (void)cut_appends;\n",
         test = "test_cluster_slow_writes", case = "test_truncated_write_confirms_nothing",
@@ -444,9 +444,10 @@ return {
         test = "test_session", case = "test_reset_among_waiting",
     },
     {
-        name = "slow-reader-cut-off", breaks = "a client that reads a long response slowly is not disconnected",
+        name = "slow-reader-cut-off", breaks = "a slow reader of a long response is not disconnected",
         file = "src/net/resp/conn.c",
-        from = "c->stalled_ms != 0 && unsent < c->stalled_bytes", to = "c->stalled_ms != 0 && unsent > c->stalled_bytes",
+        from = "c->stalled_ms != 0 && unsent < c->stalled_bytes",
+        to = "c->stalled_ms != 0 && unsent > c->stalled_bytes",
         test = "test_resp", case = "test_slow_reader",
     },
 

@@ -47,7 +47,7 @@ describe("the walk-through", function()
         window:line("remove-node")
         window:wait("address: the member", 20)
         window:line(c.nodes[4].address)
-        local screen = window:wait("Continue? [y/N]", 20) -- asked with the quorum before one's eyes
+        local screen = window:wait("Continue? [y/N]", 20) -- The question comes after the quorum table.
         assert.truthy(screen:find("before +4 +4 +3 +1 +true"), screen)
         assert.truthy(screen:find("after +3 +3 +2 +1 +true"), screen)
         assert.truthy(screen:find("after, and one more failure +3 +2 +2 +0 +true"), screen)
