@@ -106,8 +106,8 @@ end
 --- Replaces `mutant.from` with `mutant.to`. Returns nil and a message unless `from` occurs exactly once.
 local function replace_once(text, mutant)
     local at, stop = text:find(mutant.from, 1, true)
-    if not at then return nil, "the text to break is gone" end
-    if text:find(mutant.from, stop + 1, true) then return nil, "the text to break is there more than once" end
+    if not at then return nil, "the text to replace is missing" end
+    if text:find(mutant.from, stop + 1, true) then return nil, "the text to replace occurs more than once" end
     return text:sub(1, at - 1) .. mutant.to .. text:sub(stop + 1)
 end
 
@@ -118,7 +118,7 @@ local function try(mutant)
     local broken, gone = replace_once(original, mutant)
     if not broken then return false, gone .. ": " .. mutant.from end
     if not passes_unbroken(mutant) then
-        return false, ("NO VERDICT: %s, %s does not pass unbroken"):format(mutant.spec or mutant.test, mutant.case)
+        return false, ("NO VERDICT: %s, %s fails even unmutated"):format(mutant.spec or mutant.test, mutant.case)
     end
     write(path, broken)
     local ok, built, why, passed, text = pcall(function()
