@@ -61,7 +61,7 @@ local function run(mutant)
 end
 
 --- Extracts the first failure message and its location from a C test's output.
-local function complaint(text)
+local function first_failure(text)
     local place = text:match("%[   LINE   %] %-%-%- [^\n]-([^/\n]+:%d+): error")
     local said = text:match("\nERROR: ([^\n]+)") or text:match("([^\n]+)\n%[   LINE   %]") or ""
     said = said:gsub("^%[  ERROR   %] %-%-%- ", ""):gsub("^Could not run test: ", "")
@@ -83,24 +83,24 @@ local function caught(mutant, text)
     local next_case = rest:find("[ RUN ", 2, true) or rest:find("[==========]", 2, true)
     local said = next_case and rest:sub(1, next_case - 1) or rest
     if said:find("[       OK ] " .. mutant.case .. "\n", 1, true) then return nil end
-    return complaint(next_case and said or rest .. text)
+    return first_failure(next_case and said or rest .. text)
 end
 
-local sound = {}
+local baseline = {}
 
 --- Returns whether the mutant's test case exists and passes without the mutant. The result is cached.
 local function passes_unbroken(mutant)
     local name = mutant.spec or mutant.test .. ":" .. mutant.case
-    if sound[name] == nil then
+    if baseline[name] == nil then
         local built, text = build(mutant)
         local passed = false
         if built then passed, text = run(mutant) end
-        sound[name] = passed and text
+        baseline[name] = passed and text
         if not passed then print(name .. " fails without any mutant:\n" .. text) end
     end
     local ok = mutant.spec and "ok [^\n]*" .. mutant.case:gsub("%p", "%%%0")
         or "OK %] " .. mutant.case .. "\n"
-    return sound[name] and sound[name]:find(ok) ~= nil
+    return baseline[name] and baseline[name]:find(ok) ~= nil
 end
 
 --- Replaces `mutant.from` with `mutant.to`. Returns nil and a message unless `from` occurs exactly once.

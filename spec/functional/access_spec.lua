@@ -30,11 +30,11 @@ local function items(client, line)
 end
 
 -- Opens three connections to the cluster: as boss (admin), as desk (operator), and unauthenticated.
-local function people(own)
-    local boss, desk, anybody = own:connect(1, 30), own:connect(1, 30), own:connect(1, 30)
+local function connect_users(own)
+    local boss, desk, anonymous = own:connect(1, 30), own:connect(1, 30), own:connect(1, 30)
     assert(boss:call("AUTH", "boss", "boss-secret"))
     assert(desk:call("AUTH", "desk", "desk-secret"))
-    return boss, desk, anybody
+    return boss, desk, anonymous
 end
 
 describe("access control", function()
@@ -180,7 +180,7 @@ describe("access control", function()
             desk = { password = "desk-secret", access = "operator" },
             boss = { password = "boss-secret", access = "admin" } }]]):format(dir .. "/guests.lua") }
         finally(function() own:close() end)
-        local boss, desk, anybody = people(own)
+        local boss, desk, anonymous = connect_users(own)
         assert(boss:call("add-event", "1", '[{"row":"A","seats":10}]'))
         assert(boss:call("book", "1", "famous-guest", "A1"))
         local address = own.nodes[1].address
@@ -188,15 +188,15 @@ describe("access control", function()
         assert.same({ address }, items(boss, "remove-node "))
         assert.same({ "as-operator", "famous-guest" }, items(desk, "hello "))
         assert.same({ address }, items(desk, "ping-node "))
-        assert.same({ "as-public" }, items(anybody, "hello "))
+        assert.same({ "as-public" }, items(anonymous, "hello "))
         for _, line in ipairs { "vip ", "ping-node ", "remove-node ", "add-node ", "hold 1 " } do
-            assert.same({}, items(anybody, line), line)
+            assert.same({}, items(anonymous, line), line)
         end
         assert.same({}, items(desk, "vip "))
         assert.equal("OK", desk:call("USHER.SESSION"))
         local answer = desk:call("USHER.COMPLETE", "vip ") -- The reply is "value", JSON, columns; "done" follows.
         assert.same({}, json.decode(answer[2]).items)
-        for _, client in ipairs { boss, desk, anybody } do client:close() end
+        for _, client in ipairs { boss, desk, anonymous } do client:close() end
     end)
 
     it("completes the arguments of a policy command with a read-only query on the receiving node", function()
@@ -204,7 +204,7 @@ describe("access control", function()
             desk = { password = "desk-secret", access = "operator" },
             boss = { password = "boss-secret", access = "admin" } }]] }
         finally(function() own:close() end)
-        local boss, desk, anybody = people(own)
+        local boss, desk, anonymous = connect_users(own)
         assert(boss:call("deploy-policy", [[
             local function guests(tx, prefix)
                 local list = { "p-" .. prefix }
@@ -227,27 +227,27 @@ describe("access control", function()
         assert.same({ "warm" }, items(boss, "greet x --tone w"))
         assert.same({}, items(boss, "greet x --wrong w"))
         assert.is_nil((boss:call("get", "k")))
-        assert.same({}, items(anybody, "greet f"))
-        local reply, why = anybody:call("complete-argument", "greet", "who", "f")
+        assert.same({}, items(anonymous, "greet f"))
+        local reply, why = anonymous:call("complete-argument", "greet", "who", "f")
         assert.is_nil(reply)
         assert.truthy(why:find("^NOPERM"), why)
         reply, why = boss:call("complete-argument", "greet", "wrong", "w")
         assert.is_nil(reply)
         assert.truthy(why:find("^INTERNAL"), why)
-        for _, client in ipairs { boss, desk, anybody } do client:close() end
+        for _, client in ipairs { boss, desk, anonymous } do client:close() end
     end)
 
     it("hides customers, orders and codes from users below operator", function()
         local client = login(USERS[2])
         local order = client:json("hold", "1", "secret-customer", "A5", "--code", "secret-code")
         client:close()
-        local anybody = login(USERS[1])
-        assert(anybody:call("SUBSCRIBE", "event:1"))
+        local anonymous = login(USERS[1])
+        assert(anonymous:call("SUBSCRIBE", "event:1"))
         local other = login(USERS[2])
         assert(other:call("confirm", order.order))
-        local text = json.encode(anybody:receive(10))
+        local text = json.encode(anonymous:receive(10))
         assert.truthy(text:find("A5", 1, true), text)
-        anybody:close()
+        anonymous:close()
         for _, words in ipairs { { "seats", "1" }, { "seats", "1", "--full" }, { "event", "1" }, { "events" },
             { "get-state" }, { "get-showtimes" } } do
             local reader = login(USERS[1])

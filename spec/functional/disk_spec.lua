@@ -38,7 +38,7 @@ local function other(i)
 end
 
 --- Waits until every node has logged that disk space is available again. Nodes check once a second.
-local function healed()
+local function wait_for_space()
     process.wait_for("all nodes see free disk space", 60, function()
         for i = 1, 3 do
             local words = c.nodes[i].process:output()
@@ -126,7 +126,7 @@ describe("a failing disk", function()
         for i = 1, 3 do check_all_booked(i) end
     end)
 
-    local function refuses(i, reader)
+    local function assert_rejects_writes(i, reader)
         soon("requests are rejected", function()
             local order, why = book(i)
             return not order and why:match("^NOSPACE ")
@@ -143,7 +143,7 @@ describe("a failing disk", function()
 
     it("rejects writes when all disks are nearly full, serves reads, and recovers automatically", function()
         for i = 1, 3 do c:faults(i, "space 1000000 /") end
-        refuses(c:leader(), 1)
+        assert_rejects_writes(c:leader(), 1)
         -- Space is reserved for the cluster's own writes, so a new leader can still be elected.
         local old = c:leader()
         c:pause(old)
@@ -157,7 +157,7 @@ describe("a failing disk", function()
         c:ready()
         for i = 1, 3 do c:faults(i) end
         soon("bookings succeed again", function() return book(c:leader()) end)
-        healed()
+        wait_for_space()
         check_all_booked(2)
     end)
 
@@ -166,7 +166,7 @@ describe("a failing disk", function()
         c:faults(i, "space 1000000 /")
         for _ = 1, 20 do assert(book(c:leader())) end
         c:faults(i)
-        healed()
+        wait_for_space()
         local full = c:leader()
         c:faults(full, "space 1000000 /")
         soon("requests are rejected", function()
@@ -187,7 +187,7 @@ describe("a failing disk", function()
         c:faults(second)
         soon("bookings succeed again", function() return book(full) end)
         c:faults(full)
-        healed()
+        wait_for_space()
         check_all_booked(full)
     end)
 
@@ -210,7 +210,7 @@ describe("a failing disk", function()
         check_all_booked(leader)
         for i = 1, 3 do c:faults(i) end
         soon("bookings succeed again", function() return book(leader) end)
-        healed()
+        wait_for_space()
         for i = 1, 3 do check_all_booked(i) end
     end)
 

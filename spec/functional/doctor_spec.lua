@@ -33,7 +33,7 @@ describe("doctor", function()
             c:start(i)
             process.wait_for("the node listens", 20, function() return c:connect(i) end):close()
         end
-        local function wait_told(pattern)
+        local function wait_for_doctor(pattern)
             process.wait_for(pattern, 30, function()
                 local _, out = process.run({ cluster.usher, "doctor", "--at", c:addresses(), "--user", "a" },
                     { env = { USHER_PASSWORD = "pw" } })
@@ -42,10 +42,10 @@ describe("doctor", function()
         end
         start(1, "abcdefgh")
         start(2, "hgfedcba")
-        wait_told "loaded on all 2.*the same profiles everywhere"
+        wait_for_doctor "loaded on all 2.*the same profiles everywhere"
         c:kill(2)
         start(2, "abcdefgx")
-        wait_told "run different profiles"
+        wait_for_doctor "run different profiles"
     end)
 end)
 

@@ -7,7 +7,7 @@ local socket = require "socket"
 
 --- Kills a follower, waits until a snapshot has replaced the log entries that it missed, restarts it, and waits until
 --- it catches up. The cluster must be under load. Returns the follower's number.
-local function miss_the_log(c)
+local function outrun_follower(c)
     local away = c:follower()
     local seen = c:must(away, "status").last
     c:kill(away)
@@ -250,7 +250,7 @@ describe("a cluster under load", function()
         members.must(c, c:leader(), "add-node", c.nodes[dead].address)
     end)
 
-    it("brings back a node after the log was compacted", function() miss_the_log(c) end)
+    it("brings back a node after the log was compacted", function() outrun_follower(c) end)
 
     it("accepts two concurrent changes from two nodes", function()
         local six, seven = members.another(c), members.another(c)
@@ -332,7 +332,7 @@ describe("a cluster under full load", function()
             load:wait(10)
             c:close()
         end)
-        local away = miss_the_log(c)
+        local away = outrun_follower(c)
         assert.is_nil(load:ended(), load:output())
         assert.truthy(c.nodes[away].process:output():find("installed the snapshot of entry", 1, true))
     end)

@@ -136,7 +136,7 @@ describe("peer connections", function()
         list = {}
     end)
 
-    local function says(p, pattern)
+    local function wait_for_log(p, pattern)
         process.wait_for("the log says " .. pattern, 120, function() return p:output():match(pattern) end)
     end
     local function count(p, pattern) return select(2, p:output():gsub(pattern, "")) end
@@ -145,7 +145,7 @@ describe("peer connections", function()
         local a, b = cluster.free_port(), cluster.free_port()
         local text = 'return { default = { nodes = { "localhost:%d", "localhost:%d" }, secret = "%s" } }'
         local one, two = node(text:format(a, b, "red"), 0), node(text:format(a, b, "blue"), 1)
-        for _, p in ipairs { one, two } do says(p, "the two nodes have different secrets") end
+        for _, p in ipairs { one, two } do wait_for_log(p, "the two nodes have different secrets") end
         -- The nodes retry several times a second, but must not log each attempt.
         local deadline = process.now() + 2
         process.poll(3, function() return process.now() > deadline end)
@@ -160,8 +160,8 @@ describe("peer connections", function()
         local text = 'return { default = { "localhost:%d", "localhost:%d" } }'
         local first = node(text:format(a, b), 0)
         local second = node(text:format(a, b), 1)
-        says(first, "leader")
-        says(second, "leader")
+        wait_for_log(first, "leader")
+        wait_for_log(second, "leader")
         for _, p in ipairs { first, second } do
             p:terminate()
             p:wait(60)
@@ -178,19 +178,19 @@ describe("peer connections", function()
         local a, b = cluster.free_port(), cluster.free_port()
         -- Create a one-node cluster at the second address.
         local stranger = node(('return { default = { "localhost:%d" } }'):format(b), 0)
-        says(stranger, "leader")
+        wait_for_log(stranger, "leader")
         stranger:terminate()
         stranger:wait(60)
         -- Create a two-node cluster at both addresses, then replace its second node with the foreign one.
         local text = ('return { default = { "localhost:%d", "localhost:%d" } }'):format(a, b)
         local first, second = node(text, 0), node(text, 1)
-        says(first, "leader is")
-        says(second, "leader is")
+        wait_for_log(first, "leader is")
+        wait_for_log(second, "leader is")
         second:terminate()
         second:wait(60)
         local again = node(text, 1, stranger.dir .. "/data")
-        says(first, "belongs to another cluster, not")
-        says(again, "belongs to another cluster, not")
+        wait_for_log(first, "belongs to another cluster, not")
+        wait_for_log(again, "belongs to another cluster, not")
         -- The nodes retry several times a second, but must not log each attempt.
         local deadline = process.now() + 2
         process.poll(3, function() return process.now() > deadline end)
@@ -207,7 +207,7 @@ describe("peer connections", function()
         local text = ('return { default = { "%s:%d", "127.0.0.1:%d", "localhost:%d" } }'):format(
             six and "[::1]" or "localhost", a, b, d)
         local nodes = { node(text, 0), node(text, 1), node(text, 2) }
-        says(nodes[1], "leader")
+        wait_for_log(nodes[1], "leader")
         local status, out, err
         process.wait_for("every node responds", 120, function()
             for _, at in ipairs { (six and "[::1]:" or "localhost:") .. a, "127.0.0.1:" .. b, "localhost:" .. d } do

@@ -6,7 +6,7 @@ local process = require "spec.support.process"
 
 local PATIENCE_S = 3
 --- Commands whose examples are skipped, because they deliberately stop or block the node or the client.
-local OTHER = { exit = true, kill = true, drain = true }
+local SKIPPED = { exit = true, kill = true, drain = true }
 
 describe("a cluster without a majority", function()
     local c
@@ -30,7 +30,7 @@ describe("a cluster without a majority", function()
     end
 
     --- Sends a command to node i and asserts that the response arrives within PATIENCE_S seconds.
-    local function at_once(i, words)
+    local function ask_promptly(i, words)
         local began = process.now()
         local reply, why = members.ask(c, i, table.unpack(words))
         local took = process.now() - began
@@ -55,7 +55,7 @@ describe("a cluster without a majority", function()
         end
         assert.is_true(#commands > 30)
         for _, words in ipairs(commands) do
-            local reply, why = at_once(left, words)
+            local reply, why = ask_promptly(left, words)
             assert.is_nil(reply, words[1])
             -- A booking that was already in the log when the majority was lost has an unknown outcome.
             assert.truthy(why:find("^NOQUORUM ") or why:find("^UNKNOWN "), words[1] .. ": " .. why)
@@ -74,8 +74,8 @@ describe("a cluster without a majority", function()
         local left
         for i = 1, 3 do left = c:running(i) and i or left end
         for _, definition in ipairs(c:must(left, "commands")) do
-            if definition.kind == "node" and not OTHER[definition.name] then
-                local _, why = at_once(left, words_of(definition.example))
+            if definition.kind == "node" and not SKIPPED[definition.name] then
+                local _, why = ask_promptly(left, words_of(definition.example))
                 assert.is_true(why == nil or why:find("^%u+ .") ~= nil, why)
             end
         end

@@ -49,17 +49,17 @@ describe("a stream of changes", function()
         assert.same({ "subscribe", channel, 1 }, (assert(client:call("SUBSCRIBE", channel))))
         c:ready()
         local new = c:must(1, "book", "restart", "ann", "B1").index
-        local told = messages(client, 1.5)
-        assert.equal(1, #told, json.encode(told))
-        assert.equal(new, told[1].index)
-        assert.same({ { seat = "B1", status = "booked" } }, told[1].changes)
+        local received = messages(client, 1.5)
+        assert.equal(1, #received, json.encode(received))
+        assert.equal(new, received[1].index)
+        assert.same({ { seat = "B1", status = "booked" } }, received[1].changes)
         client:close()
     end)
 
     --- Returns a subscriber that can be disconnected repeatedly and resumes on the next node. `open(node, index)`
     --- connects, and `take(client)` returns the next change. The subscriber records every change in order.
     local function follower(open, take)
-        local self = { told = {}, index = nil, at = 1, opened = 0 }
+        local self = { received = {}, index = nil, at = 1, opened = 0 }
 
         function self.cut()
             if self.client then self.client:close() end
@@ -83,7 +83,7 @@ describe("a stream of changes", function()
                 assert(change.index > self.index, "the index went backwards")
                 self.index = change.index
                 for _, item in ipairs(change.changes) do
-                    self.told[#self.told + 1] = ("%d %s %s"):format(change.index, item.seat, item.status)
+                    self.received[#self.received + 1] = ("%d %s %s"):format(change.index, item.seat, item.status)
                 end
             end
         end
@@ -133,9 +133,9 @@ describe("a stream of changes", function()
         for _, f in ipairs(followers) do
             process.wait_for("the subscriber receives every change", 30, function()
                 f.step()
-                return #f.told >= #expected or nil, #f.told
+                return #f.received >= #expected or nil, #f.received
             end)
-            assert.same(expected, f.told)
+            assert.same(expected, f.received)
             assert.is_true(f.opened > 10)
         end
         -- After a node restarts, its subscriber receives new changes but no old ones.
@@ -153,9 +153,9 @@ describe("a stream of changes", function()
         for _, f in ipairs(followers) do
             process.wait_for("the subscriber receives the remaining changes", 30, function()
                 f.step()
-                return #f.told >= #expected or nil, #f.told
+                return #f.received >= #expected or nil, #f.received
             end)
-            assert.same(expected, f.told)
+            assert.same(expected, f.received)
             f.cut()
         end
     end)
@@ -192,7 +192,7 @@ describe("a stream of changes", function()
         end
         local last = assert(writer:json("book", "slow", "ann", "B7"))
         writer:close()
-        local told, taken, index = 0, {}, 0
+        local received, taken, index = 0, {}, 0
         while index < last.index do
             local data, why = s:receive(10)
             if why == "closed" and process.now() - opened >= 30 then -- The node may close a stalled stream.
@@ -201,14 +201,14 @@ describe("a stream of changes", function()
                 data, why = s:receive(10)
             end
             assert(data, why)
-            told, index = told + 1, data.index
+            received, index = received + 1, data.index
             taken = data.taken or taken
             for _, item in ipairs(data.changes or {}) do
                 taken[item.seat] = item.status ~= "free" and item.status or nil
             end
         end
         assert.same({ B7 = "booked" }, taken)
-        assert.is_true(told < 2500, told)
+        assert.is_true(received < 2500, received)
         s:close()
     end)
 
@@ -266,8 +266,8 @@ describe("a stream of changes with a lagging node", function()
         local subscriber = assert(c:connect(ahead))
         assert(subscriber:call("SUBSCRIBE", ("event:two:%d"):format(map.index)))
         for i = 1, 5 do
-            local told = json.decode(assert(subscriber:receive(10))[3])
-            assert.same({ { seat = "A" .. i, status = "booked" } }, told.changes)
+            local received = json.decode(assert(subscriber:receive(10))[3])
+            assert.same({ { seat = "A" .. i, status = "booked" } }, received.changes)
         end
         subscriber:close()
         for i = 1, 3 do c:cut(i) end

@@ -7,18 +7,18 @@ local curl = require "spec.support.curl"
 
 --- Returns a copy of a response without `index`, which differs between repeated requests, and without nulls, which are
 --- nil in scripts.
-local function timeless(value)
+local function normalize(value)
     if type(value) ~= "table" then return value end
     local out = {}
     for key, item in pairs(value) do
-        if key ~= "index" and item ~= json.null then out[key] = timeless(item) end
+        if key ~= "index" and item ~= json.null then out[key] = normalize(item) end
     end
     return out
 end
 
 --- Requests that succeed. The test adds a request ID to each write, so that every interface repeats the same request
 --- and gets the same response.
-local ANSWERED = {
+local SUCCEEDING = {
     { "help" }, { "help", "hold" }, { "help", "orders" }, { "commands" }, { "whoami" }, { "config" },
     { "add-chart", "hall", '[{"row":"A","seats":4}]' }, { "add-event", "2", "hall", "--attributes", '{"title":"a b"}' },
     { "charts" }, { "chart", "hall", "--form", "csv" }, { "webhooks" }, { "events" }, { "event", "1" },
@@ -43,19 +43,19 @@ local ANSWERED = {
 
 --- Commands whose responses vary over time, that change the cluster, or that exist only in the console. Their errors
 --- are still compared.
-local UNANSWERED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
+local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     policy deploy-policy rollback-policy rehearse-policy]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.
-local ALIKE = {
+local SAME_SHAPE = {
     { "status" }, { "nodes" }, { "health" }, { "doctor" }, { "scripts" }, { "log", "1..3" }, { "get-node-status" },
     { "get-raw-logs", "2" }, { "snapshot" }, { "complete", "hold 1 ann A" }, { "policy", "list" },
     { "add-node", "localhost:1", "--dry-run" },
 }
 
 --- Requests that are rejected. In addition, every command is tried with an unknown option.
-local REFUSED = {
+local REJECTED = {
     { "hold" }, { "hold", "1", "ann" }, { "hold", "nowhere", "ann", "A1" }, { "hold", "1", "zoe", "A3" },
     { "hold", "1", "zoe", "Q77" }, { "hold", "1", "zoe", "A6", "--ttl", "soon" }, { "book", "1", "a b", "A6" },
     { "confirm", "NOSUCHORDER00" }, { "order", "NOSUCHORDER00" }, { "event", "nowhere" }, { "kill", "999999" },
@@ -193,7 +193,7 @@ describe("every interface", function()
         local found = ask(words)
         for i = 2, #found do
             local place = ("%s of `%s`"):format(found[i][1], table.concat(words, " "))
-            assert.same({ place, timeless(found[1][2]), found[1][3] }, { place, timeless(found[i][2]), found[i][3] })
+            assert.same({ place, normalize(found[1][2]), found[1][3] }, { place, normalize(found[i][2]), found[i][3] })
         end
         return found[1][2], found[1][3]
     end
@@ -205,10 +205,10 @@ describe("every interface", function()
         end
         writes["reserve-seat"] = true
         local covered = {}
-        for name in UNANSWERED:gmatch("%S+") do covered[name] = true end
-        for _, words in ipairs(ANSWERED) do covered[words[1]] = true end
+        for name in NOT_COMPARED:gmatch("%S+") do covered[name] = true end
+        for _, words in ipairs(SUCCEEDING) do covered[words[1]] = true end
         for name in pairs(writes) do assert.is_true(covered[name], name .. " is in no table of this spec") end
-        for n, words in ipairs(ANSWERED) do
+        for n, words in ipairs(SUCCEEDING) do
             local full = { table.unpack(words) }
             if writes[words[1]] and not table.concat(words):find("#", 1, true) then
                 table.insert(full, 2, "--request")
@@ -224,12 +224,12 @@ describe("every interface", function()
         if type(value) ~= "table" then return type(value) end
         if value[1] ~= nil then return { shape(value[1]) } end
         local out = {}
-        for key, item in pairs(timeless(value)) do out[key] = shape(item) end
+        for key, item in pairs(normalize(value)) do out[key] = shape(item) end
         return out
     end
 
     it("returns the same structure for responses that vary over time", function()
-        for _, words in ipairs(ALIKE) do
+        for _, words in ipairs(SAME_SHAPE) do
             local found = ask(words)
             assert.is_nil(found[1][3], table.concat(words, " "))
             for i = 2, #found do
@@ -240,7 +240,7 @@ describe("every interface", function()
     end)
 
     it("returns the same error", function()
-        for _, words in ipairs(REFUSED) do
+        for _, words in ipairs(REJECTED) do
             local _, why = same(words)
             assert.truthy(why and why:find("^%u+ "), tostring(why))
         end

@@ -7,7 +7,7 @@ local M = {}
 function M.now() return uv.hrtime() / 1e9 end
 
 --- Runs one event loop iteration, then sleeps for `ms` milliseconds.
-local function turn(ms)
+local function run_loop_and_sleep(ms)
     uv.run("nowait")
     uv.sleep(ms)
 end
@@ -22,7 +22,7 @@ function M.poll(seconds, check)
         local result, why = check()
         if result then return result end
         if M.now() > deadline then return nil, why end
-        turn(10)
+        run_loop_and_sleep(10)
     end
 end
 
