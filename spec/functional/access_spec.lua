@@ -359,7 +359,7 @@ describe("access control", function()
         assert.truthy(err:find("the password is empty", 1, true), err)
         status, _, err = process.run({ cluster.usher, "config", "password" }, { input = ("x"):rep(5000) })
         assert.equal(1, status)
-        assert.truthy(err:find("at most 1024 bytes", 1, true), err)
+        assert.truthy(err:find("longer than 1024 bytes", 1, true), err)
     end)
 
     it("accepts only local clients if there are no users, and logs that at startup", function()

@@ -28,7 +28,7 @@ describe("streaming commands", function()
         how(c)
         for i, follower in ipairs(running) do
             process.wait_for(FOLLOWERS[i][1] .. " connects to the next node", seconds, function()
-                return follower:output():find("asking " .. c.nodes[2].address, 1, true)
+                return follower:output():find("trying " .. c.nodes[2].address, 1, true)
             end)
         end
         for i, follower in ipairs(running) do

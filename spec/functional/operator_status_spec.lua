@@ -68,7 +68,7 @@ describe("a cluster", function()
             return true
         end)
         disturb()
-        all_show("asking " .. c.nodes[2].address)
+        all_show("trying " .. c.nodes[2].address)
         all_show(seat)
         for _, one in ipairs(running) do assert.is_nil(one:ended(), one:output()) end
     end
