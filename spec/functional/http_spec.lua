@@ -143,7 +143,7 @@ describe("HTTP", function()
         for _, wrong in ipairs { second .. "0", second .. "zz", second .. ("61"):rep(300), second .. "&after=1",
             "/v1/events?cursor=", (second:gsub("%?", "/1?")) } do
             local status, problem = web:get(1, wrong)
-            assert.same({ 400, "this is no cursor of this list" }, { status, problem.detail })
+            assert.same({ 400, "the cursor is not valid for this list" }, { status, problem.detail })
         end
         math.randomseed(19)
         for _ = 1, 40 do -- cut anywhere, or with any bytes as its id
@@ -203,7 +203,7 @@ describe("HTTP", function()
         local status, _, err = process.run { cluster.usher, "node", "--id", "0", "--file", other, "--no-console",
             "--data", c.dir .. "/taken" }
         assert.equal(1, status)
-        local message = ("port %d of localhost is in use; another program has it"):format(web.port)
+        local message = ("port %d of localhost is in use; another program is using it"):format(web.port)
         assert.truthy(err:find(message, 1, true), err)
     end)
 

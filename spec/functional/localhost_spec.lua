@@ -42,7 +42,7 @@ describe("without anybody who knows localhost", function()
         process.wait_for("it serves on another address of this machine", 10, function()
             return own:call(1, "PING") == "PONG"
         end)
-        assert.truthy(own.nodes[1].process:output():find("box.invalid is a loopback address", 1, true))
+        assert.truthy(own.nodes[1].process:output():find("box.invalid resolves to a loopback address", 1, true))
         shim.close(own)
     end)
 

@@ -127,9 +127,9 @@ describe("a node with certificate files", function()
 
     it("refuses who comes without TLS, with the way in", function()
         local _, why = c:call(1, "whoami")
-        assert.equal("NOPERM this node is reached with TLS only: rediss://, redis-cli --tls", why)
+        assert.equal("NOPERM this node requires TLS; use rediss:// or redis-cli --tls", why)
         local _, out = run("curl", "-sS", ("http://localhost:%d/v1/events"):format(web))
-        assert.equal(("HTTP is served with TLS only: https://localhost:%d\n"):format(web), out)
+        assert.equal(("this node requires TLS; use https://localhost:%d\n"):format(web), out)
     end)
 
     it("is spoken to with TLS by who is sent to it by a node", function()
@@ -143,7 +143,7 @@ describe("a node with certificate files", function()
         local second = sign(c.dir, "second")
         assert.equal(0, (curl(web, first, "/livez")))
         c.nodes[1].process:signal("sighup")
-        log_says(c, 1, "new connections get a new certificate")
+        log_says(c, 1, "new connections use a new certificate")
         assert.equal(0, (curl(web, second, "/livez")))
         assert.equal(60, (curl(web, first, "/livez")))
         local status, _, err = run(cluster.usher, "--file", c.config, "whoami")
@@ -154,9 +154,9 @@ describe("a node with certificate files", function()
 
     it("keeps what it has when the new files are of no use", function()
         local useless = {
-            { "node.pem holds no certificate", function() cluster.write(c.dir .. "/node.pem", "nothing") end },
-            { "node.pem has ended on ", function() sign(c.dir, "third", 0) end },
-            { "is not that of the certificate in", function()
+            { "node.pem contains no certificate", function() cluster.write(c.dir .. "/node.pem", "nothing") end },
+            { "node.pem expired on ", function() sign(c.dir, "third", 0) end },
+            { "does not match the certificate in", function()
                 sign(c.dir, "third")
                 os.rename(c.dir .. "/third.key", c.dir .. "/node.key")
             end },
@@ -173,10 +173,10 @@ describe("a node with certificate files", function()
         assert.equal(0, c:stop(1))
         local status, _, err = run(cluster.usher, "config", "check", "--file", c.config)
         assert.equal(1, status)
-        assert.matches("default%.tls: the key in .*/node%.key is not that of the certificate in .*/node%.pem", err)
+        assert.matches("default%.tls: the key in .*/node%.key does not match the certificate in .*/node%.pem", err)
         c:start(1)
         assert.equal(1, c.nodes[1].process:wait(20))
-        assert.matches("default%.tls: the key in .*/node%.key is not that of the certificate in .*/node%.pem",
+        assert.matches("default%.tls: the key in .*/node%.key does not match the certificate in .*/node%.pem",
             c.nodes[1].process:output())
     end)
 
@@ -184,9 +184,9 @@ describe("a node with certificate files", function()
         local last = sign(c.dir, "last", 0)
         local status, _, err = run(cluster.usher, "config", "check", "--file", c.config)
         assert.equal(1, status)
-        assert.matches("has ended on", err)
+        assert.matches("expired on", err)
         c:start(1)
-        log_says(c, 1, "clients refuse it; renew it, then send this node SIGHUP")
+        log_says(c, 1, "clients reject it; renew it, then send this node SIGHUP")
         assert.matches("certificate has expired", select(3, curl(web, last, "/livez")))
     end)
 end)

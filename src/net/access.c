@@ -159,10 +159,10 @@ int access_add(struct access *a, const char *name, const char *password, int lev
                const char *const *roles, struct error *e)
 {
     if (!text_is_id(span_of(name)) || password == NULL || password[0] == 0) {
-        return error_set(e, ERR_BADARG, "user %s: a name and a password are needed", name);
+        return error_set(e, ERR_BADARG, "user %s: a valid name and a password are required", name);
     }
     if (find_account(a, span_of(name)) != NULL) {
-        return error_set(e, ERR_BADARG, "user %s is given twice", name);
+        return error_set(e, ERR_BADARG, "user %s is defined twice", name);
     }
     struct account *account = mem_zalloc(sizeof *account);
     if (account == NULL) {
@@ -177,9 +177,10 @@ int access_add(struct access *a, const char *name, const char *password, int lev
     if (strncmp(password, PREFIX, strlen(PREFIX)) == 0) {
         if (!parse_hash(account, password + strlen(PREFIX))) {
             account_free(account);
-            return error_set(
-                e, ERR_BADARG,
-                "user %s: the password hash is not " PREFIX "ITERATIONS$SALT_HEX$HASH_HEX", name);
+            return error_set(e, ERR_BADARG,
+                             "user %s: the password hash must have the form " PREFIX
+                             "ITERATIONS$SALT_HEX$HASH_HEX",
+                             name);
         }
         a->max_iterations =
             account->iterations > a->max_iterations ? account->iterations : a->max_iterations;
@@ -266,11 +267,12 @@ int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_
     unsigned char salt[16], hash[DIGEST_BYTES];
     char salt_hex[sizeof salt * 2 + 1], hash_hex[sizeof hash * 2 + 1];
     if (password.len == 0 || password.len > PASSWORD_BYTES_MAX) {
-        return error_set(e, ERR_BADARG, "a password has 1 to %d bytes", PASSWORD_BYTES_MAX);
+        return error_set(e, ERR_BADARG, "a password must be 1 to %d bytes long",
+                         PASSWORD_BYTES_MAX);
     }
     if (RAND_bytes(salt, sizeof salt) != 1 ||
         !pbkdf2(password, salt, sizeof salt, iterations, hash)) {
-        return error_set(e, ERR_INTERNAL, "the password cannot be hashed");
+        return error_set(e, ERR_INTERNAL, "cannot hash the password");
     }
     put_hex(salt_hex, salt, sizeof salt);
     put_hex(hash_hex, hash, sizeof hash);

@@ -227,13 +227,13 @@ static void enable_keepalive(int fd)
  * again. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
-    static const char local_only[] = "this node talks to its own machine only; give its profile "
-                                     "`users` and a `secret`";
+    static const char local_only[] =
+        "this node accepts only local connections; add `users` and a `secret` to its profile";
     size_t reserved = 0, free_fds = listener_count_free_fds(fd, &reserved);
     bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
         if (log_allowed(&l->remote_warning, uv_now(l->o.loop), 10000)) {
-            log_warn("a connection from another machine was refused: the profile has neither "
+            log_warn("rejected a connection from another machine because the profile has neither "
                      "`users` nor `secret`");
         }
         listener_reject_remote(fd, web, local_only);
@@ -365,8 +365,8 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
     }
     if (!web && !l->o.loopback_only && resolves_only_to_loopback(host, list)) {
         struct addrinfo *every = NULL;
-        log_info("on this machine %s is a loopback address: listening on all addresses, so that "
-                 "other nodes reach it",
+        log_info("%s resolves to a loopback address on this machine; listening on all addresses so "
+                 "that other nodes can connect",
                  host);
         if (resolve_host("*", port, &every) == 0) {
             freeaddrinfo(list);
@@ -383,7 +383,7 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
     freeaddrinfo(list);
     if (rc == EADDRINUSE) {
         (void)error_set(e, ERR_CONFLICT, "port %s of %s is in use", port, host);
-        error_hint(e, "is this node running already? `ss -ltnp` shows who listens");
+        error_hint(e, "is this node already running? `ss -ltnp` shows which process uses the port");
         return e->code;
     }
     if (rc != 0 || l->sockets_count == before) {
@@ -502,7 +502,8 @@ static int start_http(struct listener *l, struct error *e)
     int rc = http_new(&ho, &l->http, e);
     rc = rc != 0 ? rc : listener_bind(l, l->o.web_address, true, e);
     if (rc == ERR_CONFLICT) {
-        error_hint(e, "another program has it: give `web.listen` of the profile a free port");
+        error_hint(e,
+                   "another program is using it; set `web.listen` in the profile to a free port");
     }
     return rc;
 }

@@ -61,7 +61,7 @@ static void reject_misdirected_http(const struct listener *l, const struct new_c
     } else {
         send_http_error(
             client, "501 Not Implemented",
-            "this node serves no HTTP; add web = { listen = \"localhost:8000\" } to its "
+            "this node does not serve HTTP; add web = { listen = \"localhost:8000\" } to its "
             "profile");
     }
 }
@@ -83,7 +83,7 @@ void listener_reject_remote(int fd, bool web, const char *text)
 void listener_warn_low_fds(struct listener *l)
 {
     if (log_allowed(&l->low_fds_warning, uv_now(l->o.loop), 10000)) {
-        log_warn("few file descriptors are left: connections are refused (raise `ulimit -n`)");
+        log_warn("rejecting connections because few file descriptors are left; raise `ulimit -n`");
     }
 }
 
@@ -212,7 +212,8 @@ static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origi
     client.peer = (struct http_peer){ .local = from.local, .secure = true };
     memcpy(client.peer.address, from.address, sizeof from.address);
     if (protocol == SNIFF_PEER) {
-        send_and_close(&client, "-BADARG links between nodes have an encryption of their own\r\n");
+        send_and_close(&client,
+                       "-BADARG links between nodes use their own encryption, not TLS\r\n");
     } else {
         dispatch_client(l, &client, protocol);
     }
@@ -227,8 +228,8 @@ static void dispatch_to_tls(struct listener *l, const struct pending_conn *conn)
     memcpy(from.address, conn->peer.address, sizeof from.address);
     if (l->o.tls == NULL) {
         send_and_close(&(struct new_client){ .fd = conn->fd },
-                       "-BADARG this node does not speak TLS; connect without it, or give its "
-                       "profile `tls`\r\n");
+                       "-BADARG TLS is not enabled on this node; connect without it, or add `tls` "
+                       "to its profile\r\n");
     } else if (env_uv_adopt(l->o.env, conn->fd, &stream, &e) != 0) {
         (void)close(conn->fd);
     } else {
@@ -247,13 +248,12 @@ static void reject_plaintext(struct listener *l, const struct pending_conn *conn
 {
     char text[ADDRESS_BYTES_MAX + 100];
     if (conn->web || conn->protocol == SNIFF_HTTP) {
-        (void)snprintf(text, sizeof text, "HTTP is served with TLS only: https://%s",
+        (void)snprintf(text, sizeof text, "this node requires TLS; use https://%s",
                        l->o.web_address != NULL ? l->o.web_address : l->o.address);
         send_http_error(&(struct new_client){ .fd = conn->fd }, "403 Forbidden", text);
     } else {
-        send_and_close(
-            &(struct new_client){ .fd = conn->fd },
-            "-NOPERM this node is reached with TLS only: rediss://, redis-cli --tls\r\n");
+        send_and_close(&(struct new_client){ .fd = conn->fd },
+                       "-NOPERM this node requires TLS; use rediss:// or redis-cli --tls\r\n");
     }
 }
 

@@ -88,7 +88,7 @@ static int read_member(struct json_scan *s, struct contact *c, struct error *e)
     }
     bool consent = span_is(s->text, "consent");
     if (text == NULL && !consent) {
-        return error_set(e, ERR_BADARG, "a contact has no '%.*s'",
+        return error_set(e, ERR_BADARG, "contact: unknown field '%.*s'",
                          (int)(s->text.len < 60 ? s->text.len : 60), s->text.data);
     }
     enum json_token token = json_next(s);
@@ -98,9 +98,9 @@ static int read_member(struct json_scan *s, struct contact *c, struct error *e)
         buf_clear(text);
         buf_put(text, s->text.data, s->text.len);
     } else {
-        return error_set(e, ERR_BADARG,
-                         "contact: name, email and language are texts, consent is "
-                         "true");
+        return error_set(
+            e, ERR_BADARG,
+            "contact: name, email and language must be strings, and consent must be true");
     }
     return 0;
 }
@@ -112,7 +112,7 @@ static int read_contact(struct span json, struct contact *c, struct error *e)
     int rc = 0;
     enum json_token token = json_next(&s);
     if (token != JSON_OBJECT) {
-        rc = error_set(e, ERR_BADARG, "contact: an object is expected");
+        rc = error_set(e, ERR_BADARG, "contact: expected an object");
     }
     while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
         rc = read_member(&s, c, e);
@@ -129,19 +129,18 @@ static int check(const struct contact *c, struct error *e)
 {
     struct span language = buf_span(&c->language);
     if (!is_name(buf_span(&c->name))) {
-        return error_set(e, ERR_BADARG, "contact: a name of up to %d bytes is needed",
+        return error_set(e, ERR_BADARG, "contact: a name of up to %d bytes is required",
                          CONTACT_NAME_BYTES_MAX);
     }
     if (!is_email(buf_span(&c->email))) {
         return error_set(e, ERR_BADARG,
-                         "contact: an e-mail address such as ann@example.org is "
-                         "needed");
+                         "contact: an email address such as ann@example.org is required");
     }
     if (!c->consent) {
-        return error_set(e, ERR_BADARG, "contact: without consent these are not kept");
+        return error_set(e, ERR_BADARG, "contact: consent is required to store these details");
     }
     if (language.len > 0 && !is_language(language)) {
-        return error_set(e, ERR_BADARG, "contact: a language is written like en or pt-BR");
+        return error_set(e, ERR_BADARG, "contact: language must be a tag such as en or pt-BR");
     }
     return c->name.failed || c->email.failed || c->language.failed
                ? error_set(e, ERR_NOMEM, "out of memory")

@@ -76,7 +76,7 @@ int page_file_read(struct env *env, struct span folder, struct span name, struct
                          : env->ops->file_open(env, (const char *)path.data, ENV_READ, &f, e);
     rc = rc != 0 ? rc : env->ops->file_size(f, &bytes, e);
     if (rc == 0 && bytes > PAGE_FILE_BYTES_MAX) {
-        rc = error_set(e, ERR_TOOBIG, "%s has more than %d bytes", (const char *)path.data,
+        rc = error_set(e, ERR_TOOBIG, "%s is larger than %d bytes", (const char *)path.data,
                        PAGE_FILE_BYTES_MAX);
     } else if (rc == 0 && !buf_reserve(out, (size_t)bytes + 1)) {
         rc = error_set(e, ERR_NOMEM, "out of memory");

@@ -184,7 +184,7 @@ static bool is_output_empty(const struct resp_conn *c) { return !c->writing && c
 
 static void drop_slow_client(struct resp_conn *c)
 {
-    log_info("a client does not read its answers: cut off");
+    log_info("disconnected a client that is not reading its responses");
     resp_conn_kill(c);
 }
 

@@ -52,7 +52,7 @@ static enum parsed protocol_error(struct resp_conn *c, const char *text)
         return PARSE_BAD;
     }
     request_append(c, req);
-    verb_fail(req, ERR_BADARG, "the connection is closed", "protocol error: %s", text);
+    verb_fail(req, ERR_BADARG, "closing the connection", "protocol error: %s", text);
     resp_conn_end(c);
     return PARSE_BAD;
 }
@@ -114,7 +114,7 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
         return PARSE_MORE;
     }
     if (*p++ != type) {
-        *problem = "a request is an array of bulk strings";
+        *problem = "a request must be an array of bulk strings";
         return PARSE_BAD;
     }
     bool minus = p < end && *p == '-';
@@ -127,7 +127,7 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
         return PARSE_MORE;
     }
     if (p == digits || (*digits == '0' && p - digits > 1) || p[0] != '\r' || p[1] != '\n') {
-        *problem = "a length is a short number and CR LF";
+        *problem = "a length must be a number of up to 10 digits, followed by CR LF";
         return PARSE_BAD;
     }
     in->p = p + 2;
@@ -158,7 +158,7 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
     if (count > COUNT_MAX) {
-        return protocol_error(c, "a request has at most 4096 words");
+        return protocol_error(c, "a request can have at most 4096 arguments");
     }
     if (count <= 0) { /* An empty request is ignored, as in Redis. */
         c->partial_ms = 0;
@@ -170,9 +170,9 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
     }
     r->args_left = (size_t)count;
     r->in_arg = false;
-    return count <= REQUEST_ARGS_MAX
-               ? PARSED
-               : reject_and_skip(c, "send less at once", "a request has at most 4096 words");
+    return count <= REQUEST_ARGS_MAX ? PARSED
+                                     : reject_and_skip(c, "split it into smaller requests",
+                                                       "a request can have at most 4096 arguments");
 }
 
 static enum parsed begin_arg(struct resp_conn *c, struct input *in)
@@ -185,7 +185,7 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
     if (length < 0 || length > LENGTH_MAX) {
-        return protocol_error(c, "a word has 0 to 16777216 bytes");
+        return protocol_error(c, "an argument must have 0 to 16777216 bytes");
     }
     r->in_arg = true;
     r->arg_bytes_left = (size_t)length + 2;
@@ -195,8 +195,10 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
     size_t limit = request_size_limit(c);
     if (r->building->arg_bytes.len + (size_t)length > limit) {
         return limit == REQUEST_BYTES_MAX
-                   ? reject_and_skip(c, "send less at once", "a request has at most 16 MiB")
-                   : reject_and_skip(c, "AUTH first", "a request before AUTH has at most 16 KiB");
+                   ? reject_and_skip(c, "split it into smaller requests",
+                                     "a request can be at most 16 MiB")
+                   : reject_and_skip(c, "send AUTH first",
+                                     "a request before AUTH can be at most 16 KiB");
     }
     return add_arg(r->building, (size_t)length) ? PARSED : protocol_error(c, "out of memory");
 }
@@ -293,7 +295,8 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
         if (req != NULL) {
             request_free(c->server, req);
         }
-        return protocol_error(c, "the line has unbalanced quotes, a NUL or too many words");
+        return protocol_error(c,
+                              "the line has unbalanced quotes, a NUL byte or too many arguments");
     }
     if (req->argc == 0) { /* An empty line is ignored, as in Redis. */
         request_free(c->server, req);
@@ -390,7 +393,7 @@ void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
 void parse_timed_out(struct resp_conn *c)
 {
     c->partial_ms = 0;
-    (void)protocol_error(c, "the request did not end in time");
+    (void)protocol_error(c, "timed out waiting for the rest of the request");
 }
 
 void parse_free(struct resp_conn *c)

@@ -75,8 +75,8 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
         if (same && (l->warned_ms == 0 || now >= l->warned_ms + WARNING_INTERVAL_MS)) {
             l->warned_ms = now;
             log_warn(
-                "a client lost its connection and sent `%.*s` again without a request id: it may "
-                "have had two effects; give writes --request ID, or the user `resends`",
+                "a client lost its connection and sent `%.*s` again without a request id, so it "
+                "may have run twice; add --request ID to writes, or set `resends` for the user",
                 (int)req->argv[0].len, req->argv[0].data);
         }
     }

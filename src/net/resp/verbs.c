@@ -59,7 +59,7 @@ static void verb_select(struct resp_conn *c, struct resp_request *req)
     if (span_is(req->argv[1], "0")) {
         verb_ok(req);
     } else {
-        verb_fail(req, ERR_BADARG, "use SELECT 0, or none at all", "there is one database, 0");
+        verb_fail(req, ERR_BADARG, "use SELECT 0, or omit SELECT", "only database 0 exists");
     }
 }
 
@@ -263,7 +263,7 @@ void verb_dispatch(struct resp_conn *c, struct resp_request *req)
         multi_queue(c, req, v);
     } else if (c->subs_count > 0 && !c->resp3 && (flags & VERB_SUBSCRIBED) == 0) {
         verb_fail(req, ERR_BADARG, "UNSUBSCRIBE first, or use RESP3 (HELLO 3)",
-                  "this connection is subscribed: only (UN)SUBSCRIBE, PING, RESET, QUIT");
+                  "a subscribed connection allows only (UN)SUBSCRIBE, PING, RESET and QUIT");
     } else {
         verb_run(c, req, v);
     }

@@ -152,7 +152,7 @@ int authority_new(struct span secret, struct authority **out, struct error *e)
         (void)error_set(e, ERR_BADARG,
                         "the cluster's own certificates need a `secret` of %d characters or more",
                         AUTHORITY_SECRET_BYTES_MIN);
-        error_hint(e, "`openssl rand -hex 32` makes one; all nodes need the same");
+        error_hint(e, "generate one with `openssl rand -hex 32` and use it on all nodes");
         return ERR_BADARG;
     }
     struct authority *a = mem_zalloc(sizeof *a);
@@ -163,7 +163,8 @@ int authority_new(struct span secret, struct authority **out, struct error *e)
     OPENSSL_cleanse(seed, sizeof seed);
     if (!ok) {
         authority_free(a);
-        return error_set(e, ERR_INTERNAL, "cannot make the cluster's authority (out of memory?)");
+        return error_set(e, ERR_INTERNAL,
+                         "cannot create the cluster's certificate authority (out of memory?)");
     }
     *out = a;
     return 0;

@@ -72,12 +72,12 @@ static int read_chain(const char *path, struct certificate *out, struct error *e
     bool at_eof = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     BIO_free(bio);
     if (out->leaf == NULL) {
-        (void)error_set(e, ERR_BADARG, "%s holds no certificate", path);
-        error_hint(e, "it has to be PEM: -----BEGIN CERTIFICATE-----");
+        (void)error_set(e, ERR_BADARG, "%s contains no certificate", path);
+        error_hint(e, "the file must be in PEM format: -----BEGIN CERTIFICATE-----");
         return ERR_BADARG;
     }
     return at_eof ? 0
-                  : error_set(e, ERR_BADARG, "%s: a certificate behind the first is damaged", path);
+                  : error_set(e, ERR_BADARG, "%s: an intermediate certificate is corrupt", path);
 }
 
 static int read_key(const char *path, struct certificate *out, struct error *e)
@@ -91,11 +91,13 @@ static int read_key(const char *path, struct certificate *out, struct error *e)
     BIO_free(bio);
     if (encrypted) {
         (void)error_set(e, ERR_BADARG,
-                        "the key in %s has a passphrase, and nobody is there to type it", path);
-        error_hint(e, "`openssl pkey -in %s` writes it without one", path);
+                        "the key in %s has a passphrase, which a node cannot prompt for", path);
+        error_hint(e, "`openssl pkey -in %s` prints the key without a passphrase", path);
         return ERR_BADARG;
     }
-    return out->key != NULL ? 0 : error_set(e, ERR_BADARG, "%s holds no private key as PEM", path);
+    return out->key != NULL
+               ? 0
+               : error_set(e, ERR_BADARG, "%s contains no private key in PEM format", path);
 }
 
 int certificate_read(const char *certificate, const char *key, struct certificate *out,
@@ -106,7 +108,7 @@ int certificate_read(const char *certificate, const char *key, struct certificat
     int code = read_chain(certificate, out, e);
     code = code != 0 ? code : read_key(key, out, e);
     if (code == 0 && X509_check_private_key(out->leaf, out->key) != 1) {
-        code = error_set(e, ERR_BADARG, "the key in %s is not that of the certificate in %s", key,
+        code = error_set(e, ERR_BADARG, "the key in %s does not match the certificate in %s", key,
                          certificate);
     }
     ERR_clear_error();
@@ -188,7 +190,7 @@ int certificate_issue(const struct authority *a, const char *const *names, int64
     out->expires_s = now_s + CERTIFICATE_DAYS * DAY_S;
     if (!ok) {
         certificate_free(out);
-        return error_set(e, ERR_INTERNAL, "cannot make a certificate: %s",
+        return error_set(e, ERR_INTERNAL, "cannot issue a certificate: %s",
                          ERR_reason_error_string(ERR_peek_error()));
     }
     return 0;

@@ -14,7 +14,7 @@
 #define LOG_MODULE "tls"
 #include "net/tls/authority.h"
 #include "net/tls/certificate.h"
-#include "net/tls/tls_impl.h"
+#include "net/tls/tls_state.h"
 
 #define DAY_S        (24 * 3600)
 #define CHECK_MS     (3600 * 1000)
@@ -72,7 +72,7 @@ static int install_certificate(struct tls *t, struct certificate *c, struct erro
 {
     SSL_CTX *x = context_new(c, t->context);
     if (x == NULL) {
-        return error_set(e, ERR_BADARG, "OpenSSL refuses the certificate: %s",
+        return error_set(e, ERR_BADARG, "OpenSSL rejected the certificate: %s",
                          ERR_reason_error_string(ERR_peek_last_error()));
     }
     SSL_CTX_free(t->context);
@@ -96,7 +96,7 @@ static int check_not_expired(const struct tls *t, const struct certificate *c, i
 {
     char day[32];
     return c->expires_s > now_s ? 0
-                                : error_set(e, ERR_BADARG, "the certificate in %s has ended on %s",
+                                : error_set(e, ERR_BADARG, "the certificate in %s expired on %s",
                                             t->certificate, format_date(c->expires_s, day));
 }
 
@@ -120,10 +120,10 @@ static void renewal_done(struct env_job *job)
     r->code = r->code != 0 ? r->code : check_not_expired(t, &r->new_certificate, r->now_s, &r->e);
     r->code = r->code != 0 ? r->code : install_certificate(t, &r->new_certificate, &r->e);
     if (r->code == 0) {
-        log_info("new connections get a new certificate, good until %s",
+        log_info("new connections use a new certificate, valid until %s",
                  format_date(t->expires_s, day));
     } else {
-        log_error("the old certificate stays, good until %s: %s", format_date(t->expires_s, day),
+        log_error("keeping the old certificate, valid until %s: %s", format_date(t->expires_s, day),
                   r->e.message);
     }
     certificate_free(&r->new_certificate);
@@ -150,11 +150,11 @@ static void warn_if_expiring(const struct tls *t)
 {
     char day[32];
     if (now_s(t) >= t->expires_s) {
-        log_error("the certificate in %s has ended on %s: clients refuse it; renew it, then send "
+        log_error("the certificate in %s expired on %s, so clients reject it; renew it, then send "
                   "this node SIGHUP",
                   t->certificate, format_date(t->expires_s, day));
     } else if (now_s(t) >= t->expires_s - CERTIFICATE_WARN_DAYS * DAY_S) {
-        log_warn("the certificate in %s ends on %s; renew it, then send this node SIGHUP",
+        log_warn("the certificate in %s expires on %s; renew it, then send this node SIGHUP",
                  t->certificate, format_date(t->expires_s, day));
     }
 }

@@ -2,7 +2,7 @@
  * other operations go to the underlying env. Operations on a timer or a file are copied unchanged.
  * Operations that take the env as an argument need a wrapper that substitutes the underlying
  * env. */
-#include "net/tls/tls_impl.h"
+#include "net/tls/tls_state.h"
 
 static struct env *inner(const struct env *env) { return ((const struct tls *)env)->inner; }
 

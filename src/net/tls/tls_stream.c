@@ -30,7 +30,7 @@
 
 #define LOG_MODULE "tls"
 #include "base/list.h"
-#include "net/tls/tls_impl.h"
+#include "net/tls/tls_state.h"
 
 #define SWEEP_MS             1000
 #define HANDSHAKE_BACKOFF_MS 1
@@ -158,7 +158,7 @@ static void close_inner(struct tls_stream *s, int status)
 static const char *ssl_reason(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_error());
-    return reason != NULL ? reason : "the connection was cut";
+    return reason != NULL ? reason : "the connection was closed unexpectedly";
 }
 
 /* Handles an OpenSSL call that did not succeed. Returns true if the call only needs more I/O and

@@ -164,7 +164,7 @@ static void test_stops_after_malformed_request(void **state)
     mem_free(got);
     EXPECT(f, HEAD("/v1/tell", "Content-Length: 99999999\r\n\r\n"), "413 Content Too Large",
            "Connection: close");
-    EXPECT(f, HEAD("/v1/tell", "Content-Length: 5\r\n\r\n{}"), "400 ", "ends too early");
+    EXPECT(f, HEAD("/v1/tell", "Content-Length: 5\r\n\r\n{}"), "400 ", "is incomplete");
     EXPECT(f, HEAD("/v1/tell", "Expect: 100-continue\r\nContent-Length: 99999999\r\n\r\n"),
            "HTTP/1.1 413 ");
     EXPECT(f, HEAD("/v1/tell", "Connection: close\r\nContent-Length: 0\r\n\r\n") TELL("b"),

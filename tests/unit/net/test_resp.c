@@ -56,14 +56,14 @@ static void test_connection_setup_verbs(void **state)
     expect(w, SIZED("ECHO\r\n"),
            "-BADARG wrong number of arguments for 'echo' command; usage: ECHO TEXT\r\n");
     expect(w, SIZED("SELECT 0\r\nSELECT 1\r\n"),
-           "+OK\r\n-BADARG there is one database, 0; use SELECT 0, or none at all\r\n");
+           "+OK\r\n-BADARG only database 0 exists; use SELECT 0, or omit SELECT\r\n");
     expect(w, SIZED("CLIENT SETNAME me\r\nCLIENT GETNAME\r\nCLIENT SETINFO lib-name x\r\n"),
            "+OK\r\n$2\r\nme\r\n+OK\r\n");
     expect(w, SIZED("RESET\r\nCLIENT GETNAME\r\n"), "+RESET\r\n$-1\r\n");
     expect(w, SIZED("COMMAND COUNT\r\n"), ":22\r\n");
     expect(w, SIZED("QUIT\r\nPING\r\n"), "+OK\r\n");
     expect(w, SIZED("HELLO 4\r\n"),
-           "-NOPROTO BADARG protocol versions 2 and 3 are spoken here\r\n");
+           "-NOPROTO BADARG only protocol versions 2 and 3 are supported\r\n");
     struct buf hello = world_exchange(w, SIZED("HELLO 3 SETNAME x\r\nCLIENT GETNAME\r\n"));
     assert_non_null(strstr((char *)hello.data, "%7\r\n$6\r\nserver\r\n$5\r\nusher\r\n"));
     assert_non_null(strstr((char *)hello.data, "$5\r\nproto\r\n:3\r\n"));
@@ -108,8 +108,8 @@ static void test_multi(void **state)
     expect(w, SIZED("MULTI\r\ntell a\r\nRESET\r\ntell b\r\n"),
            "+OK\r\n+QUEUED\r\n+RESET\r\n$5\r\n[\"b\"]\r\n");
     expect(w, SIZED("EXEC\r\nDISCARD\r\nMULTI\r\nMULTI\r\nWATCH event:1\r\n"),
-           "-BADARG EXEC without MULTI; MULTI begins one\r\n"
-           "-BADARG DISCARD without MULTI; MULTI begins one\r\n+OK\r\n"
+           "-BADARG EXEC without MULTI; send MULTI first\r\n"
+           "-BADARG DISCARD without MULTI; send MULTI first\r\n+OK\r\n"
            "-BADARG MULTI calls can not be nested; EXEC or DISCARD first\r\n"
            "-BADARG WATCH inside MULTI is not allowed; send it before MULTI\r\n");
     /* This node has no cluster. A WATCH that fails does not leave the EXEC unguarded. */
@@ -205,12 +205,12 @@ static void test_batch(void **state)
     struct buf got = world_exchange(w, in.data, in.len);
     static const char *const want[] = {
         "*8\r\n$5\r\n[\"a\"]\r\n$15\r\n[\"b \\\"c\\\"\",\"7\"]\r\n",
-        "-BADARG unbalanced quotes, or too many words; a line, or a JSON list",
+        "-BADARG unbalanced quotes or too many arguments; give each request as a line",
         "-BADARG the request is empty; ",
-        "-BADARG a request is a list of texts and whole numbers; ",
+        "-BADARG a request must be a list of strings and integers; ",
         "-BADARG ",
         "+PONG\r\n",
-        "-BADARG QUIT cannot stand among others; send it by itself\r\n$1\r\nx\r\n",
+        "-BADARG QUIT is not allowed in a batch; send it separately\r\n$1\r\nx\r\n",
     };
     const char *at = (const char *)got.data;
     for (size_t i = 0; i < sizeof want / sizeof want[0]; i++) {
@@ -308,8 +308,8 @@ static void test_rejects_malformed_requests(void **state)
         size_t len;
         const char *why; /* Text that the error must contain. */
     } cases[] = {
-        { SIZED("*2147483648\r\n"), "4096 words" },
-        { SIZED("*9999999\r\n"), "4096 words" },
+        { SIZED("*2147483648\r\n"), "4096 arguments" },
+        { SIZED("*9999999\r\n"), "4096 arguments" },
         { SIZED("*99999999999999999999999999\r\n"), "length" },
         { SIZED("*abc\r\n"), "" },
         { SIZED("*1\r\n$-2\r\n"), "bytes" },
@@ -370,7 +370,7 @@ static void test_long_lines(void **state)
     }
     memcpy(line + 20000, "\r\n", 2);
     got = world_exchange(w, line, 20002);
-    assert_non_null(strstr((char *)got.data, "too many words"));
+    assert_non_null(strstr((char *)got.data, "too many arguments"));
     buf_free(&got);
     mem_free(line);
 }
@@ -414,7 +414,7 @@ static void test_byte_limit(void **state)
     in.len += REQUEST_BYTES_MAX;
     buf_put_str(&in, "\r\n$1\r\nx\r\nPING\r\n");
     expect(w, (char *)in.data, in.len,
-           "-TOOBIG a request has at most 16 MiB; send less at once\r\n+PONG\r\n");
+           "-TOOBIG a request can be at most 16 MiB; split it into smaller requests\r\n+PONG\r\n");
     buf_free(&in);
 }
 
@@ -587,7 +587,7 @@ static void test_access_levels(void **state)
     assert_non_null(strstr((char *)got.data, "$5\r\n[\"x\"]\r\n+RESET\r\n-NOAUTH"));
     buf_free(&got);
     got = world_exchange(w, SIZED("*2\r\n$4\r\nECHO\r\n$16381\r\n"));
-    assert_begins(&got, SIZED("-TOOBIG a request before AUTH has at most 16 KiB"));
+    assert_begins(&got, SIZED("-TOOBIG a request before AUTH can be at most 16 KiB"));
     buf_free(&got);
 }
 
@@ -662,8 +662,8 @@ static void test_subscribe(void **state)
     static const char want[] = "*3\r\n$9\r\nsubscribe\r\n$7\r\nevent:1\r\n:1\r\n"
                                "*3\r\n$9\r\nsubscribe\r\n$7\r\nevent:2\r\n:2\r\n"
                                "*3\r\n$9\r\nsubscribe\r\n$7\r\nevent:1\r\n:2\r\n"
-                               "-BADARG this connection is subscribed: only (UN)SUBSCRIBE, PING, "
-                               "RESET, QUIT; UNSUBSCRIBE first, or use RESP3 (HELLO 3)\r\n"
+                               "-BADARG a subscribed connection allows only (UN)SUBSCRIBE, PING, "
+                               "RESET and QUIT; UNSUBSCRIBE first, or use RESP3 (HELLO 3)\r\n"
                                "*2\r\n$4\r\npong\r\n$0\r\n\r\n"
                                "*3\r\n$11\r\nunsubscribe\r\n$7\r\nevent:1\r\n:1\r\n"
                                "*3\r\n$11\r\nunsubscribe\r\n$7\r\nevent:2\r\n:0\r\n"
@@ -733,7 +733,8 @@ static void test_incomplete_request_times_out(void **state)
     assert_true(c->partial_ms != 0);
     c->partial_ms = uv_now(&w->loop) - PARTIAL_MS;
     assert_true(world_read(w, fd, &got, SIZE_MAX));
-    assert_begins(&got, SIZED("-BADARG protocol error: the request did not end in time"));
+    assert_begins(&got,
+                  SIZED("-BADARG protocol error: timed out waiting for the rest of the request"));
     buf_free(&got);
     (void)close(fd);
 }

@@ -461,7 +461,7 @@ static void test_script_limit(void **state)
     }
     world_write(w, fd, SIZED("USHER.LINE x=1\r\n"));
     read_until(w, fd, &got, "done", 1);
-    assert_int_equal(count(&got, "BUSY too many scripts are at work on this node"), 1);
+    assert_int_equal(count(&got, "BUSY too many scripts are running on this node"), 1);
     (void)close(crowd);
     buf_clear(&got);
     /* Retry until the other connection's scripts have stopped. */

@@ -127,7 +127,7 @@ static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
         if (step == HTTP_INVALID) {
             reject_malformed(c);
         } else if (c->server->held > HTTP_HELD_BYTES_MAX) {
-            reject_and_close(c, 0, ERR_BUSY, "this node holds too many large requests");
+            reject_and_close(c, 0, ERR_BUSY, "this node is processing too many large requests");
         } else if (step == HTTP_HEAD) {
             on_head_complete(c);
         } else if (step == HTTP_REQUEST) {
@@ -200,7 +200,7 @@ static void update_queued_total(struct http_conn *c)
 
 static void drop_slow_client(struct http_conn *c)
 {
-    log_info("a client does not read its answers: cut off");
+    log_info("disconnected a client that is not reading its responses");
     http_conn_kill(c);
     update_queued_total(c);
 }
@@ -257,7 +257,7 @@ static void on_flush(void *arg)
         resume_reading(c);
     }
     if (!c->closing && c->eof && c->in.len == 0 && c->reading != NULL && c->login == NULL) {
-        reject_and_close(c, 400, ERR_BADARG, "the request ends too early");
+        reject_and_close(c, 400, ERR_BADARG, "the request is incomplete");
     }
     if (!c->closing) {
         write_out(c);

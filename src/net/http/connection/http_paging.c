@@ -94,8 +94,8 @@ bool paging_put_args(struct http_exchange *x, const char *command)
     struct list_cursor c;
     char index[24];
     if (strcmp(command, LIST_COMMAND) != 0 || !read_cursor(x, &c)) {
-        respond_error(x, 400, ERR_BADARG, "take the address of the header Link as it is",
-                      "this is no cursor of this list");
+        respond_error(x, 400, ERR_BADARG, "use the URL from the Link header unchanged",
+                      "the cursor is not valid for this list");
         return false;
     }
     (void)snprintf(index, sizeof index, "%" PRIu64, c.index);

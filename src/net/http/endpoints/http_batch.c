@@ -169,7 +169,8 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
         return e->code;
     }
     return error_set(e, ERR_BADARG,
-                     "a request is {\"command\": text, \"arguments\": {...}, \"key\": text}");
+                     "each request must have the form {\"command\": string, \"arguments\": {...}, "
+                     "\"key\": string}");
 }
 
 /* Adds one request to the batch. An error in its arguments becomes that request's own response and
@@ -202,7 +203,7 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     enum json_token token = json_next(&s);
     int rc = 0;
     if (token != JSON_LIST && token != JSON_FAILED) {
-        rc = error_set(e, ERR_BADARG, "a batch is a JSON list of requests");
+        rc = error_set(e, ERR_BADARG, "a batch must be a JSON list of requests");
     }
     while (rc == 0 && token != JSON_FAILED && (token = json_next(&s)) == JSON_OBJECT) {
         buf_clear(&t.command);
@@ -210,13 +211,13 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
         t.arguments = SPAN_EMPTY;
         rc = read_members(&s, &t, e);
         if (rc == 0 && j->count == HTTP_BATCH_MAX) {
-            rc = error_set(e, ERR_TOOBIG, "at most %d requests go into one batch", HTTP_BATCH_MAX);
+            rc = error_set(e, ERR_TOOBIG, "a batch can have at most %d requests", HTTP_BATCH_MAX);
         } else if (rc == 0) {
             add_part(j, &t, key);
         }
     }
     if (rc == 0 && (token != JSON_LIST_END || json_next(&s) != JSON_DONE)) {
-        (void)error_set(e, ERR_BADARG, "a batch is a JSON list of requests");
+        (void)error_set(e, ERR_BADARG, "a batch must be a JSON list of requests");
         *e = s.error.code != 0 ? s.error : *e;
         rc = e->code;
     }

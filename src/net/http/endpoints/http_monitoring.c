@@ -49,7 +49,7 @@ void monitoring_ready(struct http_exchange *x)
         } else if (cluster_local_ready(c, &e) != 0) {
             put_reason(&reasons, e.message);
         } else if (st.leader[0] == 0) {
-            put_reason(&reasons, "no leader: no majority of voters answers");
+            put_reason(&reasons, "no leader: a majority of voters is not responding");
         } else if (cluster_check_current(c, &e) != 0) {
             put_reason(&reasons, e.message);
         }

@@ -331,8 +331,8 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
     }
     if (!text_int64(index_text, &index) || index < 0) {
         respond_error(x, 0, ERR_BADARG,
-                      "it is the id of an event of the stream, or the `index` of an answer",
-                      "Last-Event-ID, or ?after=, is not a log index");
+                      "use the id of a message from this stream, or the `index` of a response",
+                      "Last-Event-ID or ?after= is not a log index");
         return false;
     }
     *after = (uint64_t)index;
@@ -345,7 +345,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
     uint64_t after;
     bool heartbeat = false;
     if (!text_is_id(event)) {
-        respond_error(x, 0, ERR_BADARG, "", "this is no event's id");
+        respond_error(x, 0, ERR_BADARG, "", "this is not a valid event id");
         return;
     }
     if (!read_parameters(x, &after, &heartbeat)) {

@@ -198,16 +198,16 @@ bool guard_accepts(struct http_exchange *x)
         put_cors(x, origin);
     }
     if (!is_known_host(x)) {
-        respond_error(x, 421, ERR_NOPERM, "put it into `web.names` of the profile",
-                      "'%.*s' is no name of this node", (int)x->in.host.len, x->in.host.data);
+        respond_error(x, 421, ERR_NOPERM, "add it to `web.names` in the profile",
+                      "'%.*s' is not a name of this node", (int)x->in.host.len, x->in.host.data);
     } else if (named && has_header(x, "access-control-request-method")) {
         respond_preflight(x);
     } else if (is_write_request(x) && cross_origin && !named) {
-        respond_error(x, 403, ERR_NOPERM, "put its origin into `web.origins` of the profile",
-                      "a page of another site may not ask for this");
+        respond_error(x, 403, ERR_NOPERM, "add its origin to `web.origins` in the profile",
+                      "pages from other sites may not send this request");
     } else if (is_write_request(x) && !is_json(get_header(x, "content-type"))) {
-        respond_error(x, 415, ERR_BADARG, "curl: --json '{...}'",
-                      "a request that changes something has Content-Type: application/json");
+        respond_error(x, 415, ERR_BADARG, "with curl, use --json '{...}'",
+                      "this request must have Content-Type: application/json");
     } else {
         return !needs_login(x) || login_check(x);
     }

@@ -200,8 +200,8 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
         j = mem_zalloc(sizeof *j);
     }
     if (j == NULL) {
-        respond_error(x, 0, ERR_BUSY, "try again in a few seconds", "%zu logins wait on this node",
-                      waiting);
+        respond_error(x, 0, ERR_BUSY, "try again in a few seconds",
+                      "%zu logins are already waiting on this node", waiting);
         return;
     }
     j->work.run = job_run;

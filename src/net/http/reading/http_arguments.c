@@ -36,9 +36,10 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
         parse_idempotency_key(value, out, len)) {
         return true;
     }
-    respond_error(x, 400, ERR_BADARG, "a UUID is fine",
-                  "Idempotency-Key is one id of up to %d bytes without blanks and : * = / ,",
-                  ID_BYTES_MAX);
+    respond_error(
+        x, 400, ERR_BADARG, "use a UUID, for example",
+        "Idempotency-Key must be a single id of up to %d bytes, without spaces or any of : * = / ,",
+        ID_BYTES_MAX);
     return false;
 }
 
@@ -54,7 +55,7 @@ bool read_json_body(struct http_exchange *x, struct span *json)
                                     memcmp(p, "\xfe\xff", 2) == 0 || p[0] == 0 || p[1] == 0);
     if (utf16) {
         respond_error(x, 400, ERR_BADARG, "save the file as UTF-8",
-                      "the body is UTF-16; JSON is sent as UTF-8");
+                      "the body is UTF-16, but JSON must be UTF-8");
     }
     return !utf16;
 }

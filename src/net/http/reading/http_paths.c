@@ -46,7 +46,7 @@ void respond_no_route(struct http_exchange *x, bool reads, bool writes)
         respond(x, 204, NULL, span_make("", 0));
     } else {
         respond_error(x, 405, ERR_BADARG, reads ? "use GET" : "use POST with a JSON object",
-                      "%.*s is not possible here",
+                      "the method %.*s is not allowed for this path",
                       (int)(x->in.method.len < 20 ? x->in.method.len : 20), x->in.method.data);
     }
 }

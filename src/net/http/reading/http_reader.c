@@ -137,31 +137,31 @@ static const uint8_t transitions[S_TABLE_END][C_COUNT] = {
 
 /* The error message for an invalid byte in each state. */
 static const char *const reasons[S_TABLE_END] = {
-    [S_START] = "this is no HTTP request",
-    [S_START_LF] = "a CR without LF",
-    [S_FIRST] = "this is no HTTP request",
-    [S_METHOD] = "a method is a word, followed by one blank",
-    [S_TARGET_FIRST] = "one blank stands between method and target",
+    [S_START] = "this is not an HTTP request",
+    [S_START_LF] = "a CR is not followed by LF",
+    [S_FIRST] = "this is not an HTTP request",
+    [S_METHOD] = "the method must be a token followed by one space",
+    [S_TARGET_FIRST] = "exactly one space must separate the method and the target",
     [S_TARGET] = "the target has a byte that must be percent-encoded",
     [S_VERSION] = "the first line does not end with the version and CR LF",
-    [S_LINE_LF] = "a CR without LF",
+    [S_LINE_LF] = "a CR is not followed by LF",
     [S_FIELD] = "a header line does not begin with its name",
-    [S_NAME] = "the name of a header is a word, followed at once by a colon",
-    [S_BLANK] = "a control byte in the value of a header",
-    [S_VALUE] = "a control byte in the value of a header",
-    [S_FIELD_LF] = "a CR without LF",
-    [S_HEAD_LF] = "a CR without LF",
+    [S_NAME] = "a header name must be a token followed directly by a colon",
+    [S_BLANK] = "a header value contains a control byte",
+    [S_VALUE] = "a header value contains a control byte",
+    [S_FIELD_LF] = "a CR is not followed by LF",
+    [S_HEAD_LF] = "a CR is not followed by LF",
     [S_SIZE] = "a chunk does not begin with its size",
-    [S_DIGITS] = "the size of a chunk is a hexadecimal number",
-    [S_EXTENSION] = "the extension of a chunk is malformed",
-    [S_EXTENSION_NAME] = "the extension of a chunk is malformed",
-    [S_EXTENSION_EQUAL] = "the extension of a chunk is malformed",
-    [S_EXTENSION_VALUE] = "the extension of a chunk is malformed",
-    [S_EXTENSION_QUOTED] = "the extension of a chunk is malformed",
-    [S_EXTENSION_END] = "the extension of a chunk is malformed",
-    [S_SIZE_LF] = "a CR without LF",
+    [S_DIGITS] = "a chunk size must be a hexadecimal number",
+    [S_EXTENSION] = "a chunk extension is malformed",
+    [S_EXTENSION_NAME] = "a chunk extension is malformed",
+    [S_EXTENSION_EQUAL] = "a chunk extension is malformed",
+    [S_EXTENSION_VALUE] = "a chunk extension is malformed",
+    [S_EXTENSION_QUOTED] = "a chunk extension is malformed",
+    [S_EXTENSION_END] = "a chunk extension is malformed",
+    [S_SIZE_LF] = "a CR is not followed by LF",
     [S_DATA_CR] = "a chunk is longer than its size",
-    [S_DATA_LF] = "a CR without LF",
+    [S_DATA_LF] = "a CR is not followed by LF",
 };
 
 static enum http_step fail(struct http_reader *r, int status, const char *reason)
@@ -213,7 +213,7 @@ static bool check_version(struct http_reader *r, struct span version)
     }
     bool other = version.len == 8 && memcmp(version.data, "HTTP/", 5) == 0;
     (void)fail(r, other ? 505 : 400,
-               other ? "HTTP/1.1 is spoken here"
+               other ? "only HTTP/1.0 and HTTP/1.1 are supported"
                      : "the first line does not end with the version and CR LF");
     return false;
 }
@@ -287,7 +287,8 @@ static bool parse_host(struct http_reader *r)
         return true;
     }
     if (q->host.data == NULL || twice || !is_valid_host(q->host)) {
-        (void)fail(r, 400, twice ? "there are two Host headers" : "a request names its host, once");
+        (void)fail(r, 400,
+                   twice ? "there are two Host headers" : "the Host header is missing or invalid");
         return false;
     }
     return true;
@@ -354,17 +355,17 @@ static bool parse_framing(struct http_reader *r)
     struct span coding = http_request_field(q, "transfer-encoding", 0);
     const char *problem = NULL;
     if (length.data != NULL && coding.data != NULL) {
-        problem = "Content-Length stands beside Transfer-Encoding";
+        problem = "Content-Length and Transfer-Encoding cannot be used together";
     } else if (http_request_field(q, "content-length", 1).data != NULL) {
         problem = "there are two Content-Length headers";
     } else if (length.data != NULL &&
                (!read_length(length, &r->body_left) || is_followed_by_tab(length))) {
-        problem = "Content-Length is no number of bytes";
+        problem = "Content-Length is not a valid number";
     } else if (coding.data != NULL &&
                (q->version_1_0 || !text_ieq(coding, span_of("chunked")) ||
                 is_followed_by_tab(coding) ||
                 http_request_field(q, "transfer-encoding", 1).data != NULL)) {
-        problem = "the only Transfer-Encoding is `chunked`, once, in HTTP/1.1";
+        problem = "Transfer-Encoding must be a single `chunked`, and requires HTTP/1.1";
     }
     if (problem != NULL) {
         (void)fail(r, 400, problem);
@@ -380,7 +381,7 @@ static bool parse_expect(struct http_reader *r)
     struct http_request *q = r->request;
     struct span expect = http_request_field(q, "expect", 0);
     if (expect.data != NULL && !text_ieq(expect, span_of("100-continue"))) {
-        (void)fail(r, 417, "the only expectation that can be met is 100-continue");
+        (void)fail(r, 417, "the only supported Expect value is 100-continue");
         return false;
     }
     q->expects_continue = expect.data != NULL && q->has_body && !q->version_1_0;
@@ -470,7 +471,7 @@ static enum http_step read_head(struct http_reader *r, const uint8_t *p, size_t 
     while (i < len && state != S_DONE) {
         uint8_t next = transitions[state][classes[p[i]]];
         if (i == space_left || (in_request_line(state) && q->head.len + i >= HTTP_LINE_BYTES_MAX)) {
-            return in_request_line(state) ? fail(r, 414, "the address is too long")
+            return in_request_line(state) ? fail(r, 414, "the URL is too long")
                                           : fail(r, 431, "the headers are too long");
         }
         if (next != state) {
@@ -491,13 +492,13 @@ static enum http_step read_head(struct http_reader *r, const uint8_t *p, size_t 
     return state == S_DONE ? head_complete(r) : HTTP_MORE;
 }
 
-_Static_assert(HTTP_HEAD_BYTES_MAX < UINT16_MAX, "places in a head are 16 bits wide");
+_Static_assert(HTTP_HEAD_BYTES_MAX < UINT16_MAX, "offsets into the head are 16 bits wide");
 
 /* ---- The body --------------------------------------------------------------------------- */
 
 static enum http_step too_large(struct http_reader *r)
 {
-    return fail(r, 413, "the body is larger than what is taken here");
+    return fail(r, 413, "the body is too large");
 }
 
 /* Appends up to body_left bytes to the body and returns how many it consumed. */
@@ -528,7 +529,7 @@ static enum http_step read_frame(struct http_reader *r, uint8_t c)
             return fail(r, 400, "the size of a chunk has too many digits");
         }
     } else if ((in_extension(r->state) || r->trailers) && ++r->extra > HTTP_EXTRA_BYTES_MAX) {
-        return fail(r, 431, "extensions of chunks and trailers are too long");
+        return fail(r, 431, "the chunk extensions and trailers are too long");
     }
     if (next == S_CHUNK && r->body_left == 0) {
         r->trailers = true;

@@ -90,7 +90,7 @@ static int collect(struct collector *g, const struct arg_def *def, struct span t
         }
     }
     if (g->count >= REQUEST_ARGS_MAX) {
-        return error_set(g->e, ERR_TOOBIG, "over %d arguments go into no request",
+        return error_set(g->e, ERR_TOOBIG, "a request can have at most %d arguments",
                          REQUEST_ARGS_MAX);
     }
     buf_put(&g->text, text.data, text.len);
@@ -185,10 +185,10 @@ static int collect_json_value(struct collector *g, const struct arg_def *def, st
         if (token == JSON_TRUE || token == JSON_FALSE) {
             return collect_flag(g, def, token == JSON_TRUE);
         }
-        return error_set(g->e, ERR_BADARG, "%s: true or false is expected", def->name);
+        return error_set(g->e, ERR_BADARG, "%s: expected true or false", def->name);
     }
     if (nested && def->type != ARG_JSON && def->type != ARG_SEAT && def->type != ARG_STRING) {
-        return error_set(g->e, ERR_BADARG, "%s: one value is expected", def->name);
+        return error_set(g->e, ERR_BADARG, "%s: expected a single value", def->name);
     }
     if (!json_skip(s, token, from, &raw)) {
         *g->e = s->error;
@@ -273,7 +273,8 @@ static int collect_object(struct collector *g, struct json_scan *s)
 {
     enum json_token token = json_next(s);
     if (token != JSON_OBJECT && token != JSON_FAILED) {
-        return error_set(g->e, ERR_BADARG, "the arguments are a JSON object: {\"name\": value}");
+        return error_set(g->e, ERR_BADARG,
+                         "the arguments must be a JSON object: {\"name\": value}");
     }
     while (token != JSON_FAILED) {
         token = json_next(s);
@@ -355,7 +356,7 @@ static int collect_query_pair(struct collector *g, struct span pair, struct buf 
     }
     bool on = value.len == 0 || span_is(value, "true") || span_is(value, "1");
     if (!on && !span_is(value, "false") && !span_is(value, "0")) {
-        return error_set(g->e, ERR_BADARG, "%s: true or false is expected", def->name);
+        return error_set(g->e, ERR_BADARG, "%s: expected true or false", def->name);
     }
     return collect_flag(g, def, on);
 }

@@ -58,7 +58,7 @@ static const struct shop_route *find_route(struct http_exchange *x)
             if (percent_decode(parts[0], false, &x->shop->path_id)) {
                 return &routes[i];
             }
-            respond_error(x, 400, ERR_BADARG, "", "the address is not well formed");
+            respond_error(x, 400, ERR_BADARG, "", "the URL is malformed");
             return NULL;
         }
         reads = reads || strcmp(routes[i].method, "GET") == 0;
@@ -71,8 +71,8 @@ static const struct shop_route *find_route(struct http_exchange *x)
 void shop_serve(struct http_exchange *x)
 {
     if (!shop_is_open(x->conn->server)) {
-        respond_error(x, 403, ERR_NOPERM, "`web.shop = true` in the profile opens it",
-                      "this node sells nothing to guests");
+        respond_error(x, 403, ERR_NOPERM, "set `web.shop = true` in the profile to enable it",
+                      "the shop is disabled on this node");
         return;
     }
     const struct shop_route *route = shop_begin(x) ? find_route(x) : NULL;

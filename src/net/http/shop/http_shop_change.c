@@ -26,7 +26,7 @@ static uint64_t now_ms(const struct http_exchange *x)
 
 static int reject_argument(const struct shop_route *route, struct span name, struct error *e)
 {
-    (void)error_set(e, ERR_BADARG, "a guest gives no '%.*s' here",
+    (void)error_set(e, ERR_BADARG, "guests cannot pass '%.*s' here",
                     (int)(name.len < 60 ? name.len : 60), name.data);
     error_hint(e, "possible:%.*s", (int)strlen(route->arguments) - 1, route->arguments);
     return e->code;
@@ -48,7 +48,7 @@ static int copy_member(struct shop_request *visit, struct json_scan *s, struct b
     enum json_token token = json_next(s);
     if (strcmp(name, "order") == 0) {
         if (token != JSON_STRING || visit->order[0] != 0 || s->text.len > ID_BYTES_MAX) {
-            return error_set(e, ERR_BADARG, "order: one order's id is expected");
+            return error_set(e, ERR_BADARG, "order: expected one order id");
         }
         memcpy(visit->order, s->text.data, s->text.len);
         visit->order[s->text.len] = 0;
@@ -78,7 +78,7 @@ static int read_members(struct shop_request *visit, struct span json, struct buf
     json_scan_init(&s, json);
     enum json_token token = json_next(&s);
     if (token != JSON_OBJECT && token != JSON_FAILED) {
-        rc = error_set(e, ERR_BADARG, "the arguments are a JSON object: {\"name\": value}");
+        rc = error_set(e, ERR_BADARG, "the arguments must be a JSON object: {\"name\": value}");
     }
     while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
         rc = copy_member(visit, &s, metadata, e);
@@ -98,11 +98,11 @@ static int read_body(struct shop_request *visit, struct span json, struct error 
     buf_put_u8(&visit->body, '{');
     int rc = read_members(visit, json.len > 0 ? json : span_of("{}"), &metadata, e);
     if (rc == 0 && (visit->route->flags & SHOP_OWN) != 0 && visit->order[0] == 0) {
-        rc = error_set(e, ERR_BADARG, "order: which one?");
+        rc = error_set(e, ERR_BADARG, "order: an order id is required");
     }
     if (rc == 0 && (visit->route->flags & SHOP_CONTACT) != 0 && metadata.len == 0) {
-        rc =
-            error_set(e, ERR_BADARG, "contact: {\"name\", \"email\", \"consent\": true} is needed");
+        rc = error_set(e, ERR_BADARG,
+                       "contact: {\"name\", \"email\", \"consent\": true} is required");
     }
     if (rc == 0 && (visit->route->flags & SHOP_CUSTOMER) != 0) {
         json_field_string(&visit->body, "customer", span_of(visit->guest.customer));
@@ -182,9 +182,10 @@ static void on_owner_checked(struct http_exchange *x, const struct answer *a)
     } else if (!shown_order_read(a, &visit->current_order) ||
                shop_find_guest(visit, visit->current_order.customer) == NULL) {
         respond_error(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
-                      "this order is another guest's");
+                      "this order belongs to another guest");
     } else if (strcmp(visit->route->command, "set-order") == 0 && !visit->current_order.held) {
-        respond_error(x, 0, ERR_CONFLICT, "", "only an order that is held gets another contact");
+        respond_error(x, 0, ERR_CONFLICT, "",
+                      "the contact can be changed only while the order is held");
     } else {
         run_command(x);
     }
@@ -198,7 +199,8 @@ void shop_change(struct http_exchange *x)
     struct error e;
     error_clear(&e);
     if ((visit->route->flags & SHOP_SELLS) != 0 && h->o.web != NULL && h->o.web->checkout != NULL) {
-        respond_error(x, 403, ERR_NOPERM, h->o.web->checkout, "buyers pay elsewhere");
+        respond_error(x, 403, ERR_NOPERM, h->o.web->checkout,
+                      "this shop uses an external checkout");
         return;
     }
     if (!derive_request_id(x) || !read_json_body(x, &json)) {
@@ -208,7 +210,7 @@ void shop_change(struct http_exchange *x)
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return;
     }
-    if (!shop_check_quota(x, QUOTA_CHANGES, 1, "too many requests come")) {
+    if (!shop_check_quota(x, QUOTA_CHANGES, 1, "too many requests")) {
         return;
     }
     visitors_count(h->visitors, visit->address, QUOTA_CHANGES, 1, now_ms(x));

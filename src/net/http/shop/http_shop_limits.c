@@ -38,7 +38,7 @@ static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, c
     }
     response_add_header(x, "Retry-After", "%u", wait);
     shop_add_limit_headers(x, quota, quota);
-    respond_error(x, 0, ERR_BUSY, "come again later", "%s from this address", what);
+    respond_error(x, 0, ERR_BUSY, "try again later", "%s from this address", what);
     return false;
 }
 
@@ -92,7 +92,9 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     int rc = seat_word_parse(text, &scratch, &seat, e);
     if (rc == 0) {
         *sum += seat.count > 0 ? clamp_count(seat.count) : 1;
-        rc = seat.to.len > 0 ? error_set(e, ERR_BADARG, "seats: name each, not a range") : 0;
+        rc = seat.to.len > 0
+                 ? error_set(e, ERR_BADARG, "seats: ranges are not allowed; list each seat")
+                 : 0;
     }
     buf_free(&scratch);
     return rc;
@@ -163,7 +165,7 @@ bool shop_reserve_quota(struct http_exchange *x)
     /* When the seats of a hold are replaced, only the additional seats count. */
     unsigned had = visit->current_order.held ? visit->current_order.seats : 0;
     unsigned more = visit->places > had ? visit->places - had : 0;
-    if (!shop_check_quota(x, QUOTA_HOLDS, had == 0, "too many holds are under way") ||
+    if (!shop_check_quota(x, QUOTA_HOLDS, had == 0, "too many active holds") ||
         !shop_check_quota(x, QUOTA_SEATS, more, "too many seats would be held") ||
         !shop_check_booking_quota(x, visit->places)) {
         return false;

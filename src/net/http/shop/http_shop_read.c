@@ -101,7 +101,7 @@ static bool query_allowed(struct http_exchange *x)
         const char *equal = memchr(query.data, '=', n);
         struct span name = span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : n);
         if (!shop_allows_argument(x->shop->route, name)) {
-            respond_error(x, 400, ERR_BADARG, "", "a guest gives no '%.*s' here",
+            respond_error(x, 400, ERR_BADARG, "", "guests cannot pass '%.*s' here",
                           (int)(name.len < 60 ? name.len : 60), name.data);
             return false;
         }
@@ -396,7 +396,7 @@ void shop_set_key(struct http_exchange *x)
         shop_switch_guest(x, g);
         respond_json(x, span_of("{\"key\":true}"));
     } else {
-        respond_error(x, 400, ERR_BADARG, "it stands behind # in the buyer's link",
-                      "{\"key\": text} is expected");
+        respond_error(x, 400, ERR_BADARG, "the key follows the # in the buyer's link",
+                      "expected {\"key\": string} with a valid key");
     }
 }

@@ -9,8 +9,8 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
     if (text_ieq(sub, span_of("SETNAME")) && req->argc == 3) {
         if (req->argv[2].len > ID_BYTES_MAX) {
-            verb_fail(req, ERR_TOOBIG, "use a shorter name", "a name has at most %d bytes",
-                      ID_BYTES_MAX);
+            verb_fail(req, ERR_TOOBIG, "use a shorter name",
+                      "a client name can have at most %d bytes", ID_BYTES_MAX);
             return;
         }
         buf_clear(&c->name);
@@ -30,7 +30,7 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
         verb_ok(req); /* The library's name and version are accepted and ignored. */
     } else {
         verb_fail(req, ERR_BADARG, "CLIENT SETNAME NAME | GETNAME | SETINFO KEY VALUE | ID",
-                  "this CLIENT subcommand is not known");
+                  "unknown CLIENT subcommand");
     }
 }
 
@@ -206,6 +206,6 @@ void admin_command(struct resp_conn *c, struct resp_request *req)
         command_docs(c, req);
     } else {
         verb_fail(req, ERR_BADARG, "COMMAND [COUNT | LIST | INFO [NAME...] | DOCS [NAME...]]",
-                  "this COMMAND subcommand is not known");
+                  "unknown COMMAND subcommand");
     }
 }

@@ -90,7 +90,7 @@ static void accept_login(struct resp_conn *c, const struct login *l, const struc
 
 static void reject_login(struct resp_conn *c, struct resp_request *req)
 {
-    verb_fail(req, ERR_NOAUTH, "see `users` of the profile in config.lua",
+    verb_fail(req, ERR_NOAUTH, "see `users` in the profile in config.lua",
               "wrong user name or password");
     if (++c->failures >= AUTH_FAILURES_MAX) {
         resp_conn_end(c);
@@ -165,7 +165,7 @@ static void job_start(struct resp_conn *c, const struct login *l)
     }
     if (waiting >= AUTH_WAITING_MAX) {
         verb_fail(l->request, ERR_BUSY, "try again in a few seconds",
-                  "%zu logins wait on this node", waiting);
+                  "%zu logins are already waiting on this node", waiting);
         return;
     }
     struct auth_job *j = mem_zalloc(sizeof *j);
@@ -221,7 +221,7 @@ void auth_verb(struct resp_conn *c, struct resp_request *req)
     } else if (req->argc == 3 && span_is(l.name, "default")) {
         verb_ok(req); /* Redis also accepts any password for `default` when none is configured. */
     } else {          /* Client libraries match Redis's text and continue without authentication. */
-        verb_fail(req, ERR_BADARG, "this node has no users: everybody on this machine is admin",
+        verb_fail(req, ERR_BADARG, "this node has no users, so every local client is admin",
                   "AUTH <password> called without any password configured for the default user");
     }
 }
@@ -235,7 +235,7 @@ static bool read_hello(struct resp_request *req, struct login *l)
         if (!span_is(req->argv[1], "2") && !span_is(req->argv[1], "3")) {
             /* Clients match the code NOPROTO and fall back to RESP2. */
             buf_put_str(resp_output(req),
-                        "-NOPROTO BADARG protocol versions 2 and 3 are spoken here\r\n");
+                        "-NOPROTO BADARG only protocol versions 2 and 3 are supported\r\n");
             resp_complete(req);
             return false;
         }
@@ -253,7 +253,7 @@ static bool read_hello(struct resp_request *req, struct login *l)
             i += 2;
         } else {
             verb_fail(req, ERR_BADARG, "usage: HELLO [2|3] [AUTH USER PASSWORD] [SETNAME NAME]",
-                      "HELLO does not know this option");
+                      "unknown or incomplete HELLO option");
             return false;
         }
     }

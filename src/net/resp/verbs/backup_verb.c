@@ -104,7 +104,7 @@ void backup_free(struct resp_conn *c)
         c->backup = NULL;
         cluster_backup_free(x->backup);
         if (!c->closing) {
-            verb_fail(x->request, ERR_CANCELED, "", "the backup was ended");
+            verb_fail(x->request, ERR_CANCELED, "", "the backup was canceled");
         }
         mem_free(x);
     }
@@ -115,12 +115,12 @@ void backup_verb(struct resp_conn *c, struct resp_request *x)
     bool local = x->argc == 2 && span_is(x->argv[1], "--stale");
     struct cluster *cluster = service_cluster(c->server->o.service);
     if (x->argc == 2 && !local) {
-        verb_fail(x, ERR_BADARG, "USHER.BACKUP [--stale]", "this is not the backup's protocol");
+        verb_fail(x, ERR_BADARG, "USHER.BACKUP [--stale]", "unknown option for USHER.BACKUP");
     } else if (cluster == NULL) {
         verb_fail(x, ERR_NOTREADY, "try again in a moment", "this node is starting");
     } else if (c->backup != NULL) {
         verb_fail(x, ERR_BUSY, "wait for it, or use another connection",
-                  "a backup is under way on this connection");
+                  "a backup is already running on this connection");
     } else {
         struct conn_backup *n = mem_zalloc(sizeof *n);
         if (n != NULL && (n->backup = cluster_backup_new(cluster, local)) != NULL) {

@@ -44,7 +44,7 @@ static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
         return true;
     }
-    verb_fail(req, ERR_BADARG, "send it by itself", "%s cannot stand among others", v->name);
+    verb_fail(req, ERR_BADARG, "send it separately", "%s is not allowed in a batch", v->name);
     return false;
 }
 
@@ -87,11 +87,12 @@ static int add_value(struct resp_request *req, struct json_scan *s, enum json_to
         int n = snprintf(number, sizeof number, "%" PRId64, s->integer);
         arg = span_make(number, (size_t)n);
     } else if (t != JSON_STRING) {
-        return error_set(e, ERR_BADARG, "a request is a list of texts and whole numbers");
+        return error_set(e, ERR_BADARG, "a request must be a list of strings and integers");
     }
     return request_add_arg(req, arg)
                ? 0
-               : error_set(e, ERR_TOOBIG, "a request has at most %d words", REQUEST_ARGS_MAX);
+               : error_set(e, ERR_TOOBIG, "a request can have at most %d arguments",
+                           REQUEST_ARGS_MAX);
 }
 
 /* Parses a request given as a JSON array, such as `["hold","1","ann","A1"]`. This form needs no
@@ -122,7 +123,7 @@ static int parse_request(struct resp_request *req, struct span text, struct erro
     if (text.len > 0 && text.data[0] == '[') {
         rc = parse_list(req, text, e);
     } else if (!parse_line(req, text.data, text.data + text.len)) {
-        rc = error_set(e, ERR_BADARG, "unbalanced quotes, or too many words");
+        rc = error_set(e, ERR_BADARG, "unbalanced quotes or too many arguments");
     }
     if (rc == 0 && req->argc == 0) {
         rc = error_set(e, ERR_BADARG, "the request is empty");
@@ -148,7 +149,7 @@ void batch_verb(struct resp_conn *c, struct resp_request *req)
     for (struct resp_request *part = list; part != NULL; part = part->next, text++) {
         error_clear(&e);
         if (parse_request(part, *text, &e) != 0) {
-            error_hint(&e, "a line, or a JSON list of words: BATCH 'hold 1 ann A1' "
+            error_hint(&e, "give each request as a line or a JSON list: BATCH 'hold 1 ann A1' "
                            "'[\"hold\",\"1\",\"bob\",\"A2\"]'");
             part->argc = 0;
             buf_clear(&part->arg_bytes);

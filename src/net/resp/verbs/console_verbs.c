@@ -103,8 +103,8 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     }
     if (t == NULL) {
         struct error e;
-        (void)error_set(&e, ERR_BUSY, "too many scripts are at work on this node");
-        error_hint(&e, "try again in a moment; `ps` lists them, `kill ID` ends one");
+        (void)error_set(&e, ERR_BUSY, "too many scripts are running on this node");
+        error_hint(&e, "try again in a moment; `ps` lists them, and `kill ID` stops one");
         on_done(c, 1, &e, span_of(""));
     }
     c->starting = false;
@@ -138,7 +138,7 @@ void console_pump(struct resp_conn *c)
 static bool has_scripts(struct resp_conn *c, struct resp_request *req)
 {
     if (c->server->o.scripts == NULL) {
-        verb_fail(req, ERR_NOTREADY, "ask another node", "this node runs no scripts");
+        verb_fail(req, ERR_NOTREADY, "use another node", "this node does not run scripts");
     }
     return c->server->o.scripts != NULL;
 }
@@ -216,7 +216,7 @@ void console_call(struct resp_conn *c, struct resp_request *req)
         registry_find(service_registry(c->server->o.service), req->argv[1]);
     bool node = def != NULL && def->kind == COMMAND_NODE;
     if (node && text_ieq(req->argv[0], span_of("USHER.AGAIN"))) {
-        verb_fail(req, ERR_UNKNOWN, "look before you run it again",
+        verb_fail(req, ERR_UNKNOWN, "check its result before you run it again",
                   "the connection broke while `%s` ran: it may have happened", def->name);
         return;
     }

@@ -54,7 +54,7 @@ void multi_begin(struct resp_conn *c, struct resp_request *req)
 void multi_discard(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
-        verb_fail(req, ERR_BADARG, "MULTI begins one", "DISCARD without MULTI");
+        verb_fail(req, ERR_BADARG, "send MULTI first", "DISCARD without MULTI");
         return;
     }
     multi_free(c);
@@ -64,7 +64,7 @@ void multi_discard(struct resp_conn *c, struct resp_request *req)
 void multi_exec(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
-        verb_fail(req, ERR_BADARG, "MULTI begins one", "EXEC without MULTI");
+        verb_fail(req, ERR_BADARG, "send MULTI first", "EXEC without MULTI");
     } else if (c->multi.failed) {
         multi_free(c);
         buf_put_str(resp_output(req),
@@ -100,9 +100,9 @@ static int check_queueable(struct resp_conn *c, const struct resp_request *req,
     const struct multi *m = &c->multi;
     error_clear(e);
     if (m->count >= MULTI_REQUESTS_MAX || m->bytes + req->arg_bytes.len > REQUEST_BYTES_MAX) {
-        (void)error_set(e, ERR_TOOBIG, "more than fits between MULTI and EXEC: %d requests, 16 MiB",
+        (void)error_set(e, ERR_TOOBIG, "a MULTI block is limited to %d requests and 16 MiB",
                         MULTI_REQUESTS_MAX);
-        error_hint(e, "send less at once, or without MULTI");
+        error_hint(e, "send fewer requests, or send them without MULTI");
         return e->code;
     }
     if (v == NULL) {
@@ -226,14 +226,14 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
         count++;
     }
     if (count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
-        verb_fail(req, ERR_LIMIT, "UNWATCH first", "at most %d events are watched",
+        verb_fail(req, ERR_LIMIT, "UNWATCH first", "at most %d events can be watched",
                   SUBSCRIPTIONS_MAX);
         return;
     }
     for (size_t i = 1; i < req->argc; i++) {
         if (!push_parse_channel(req->argv[i], &event)) {
             verb_fail(req, ERR_BADARG, "usage: WATCH event:ID...",
-                      "what can be watched is called event:ID");
+                      "only keys of the form event:ID can be watched");
             return;
         }
     }

@@ -255,15 +255,15 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
     struct span event;
     uint64_t after;
     if (c->subs_count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
-        verb_fail(req, ERR_LIMIT, "use another connection", "at most %d subscriptions",
-                  SUBSCRIPTIONS_MAX);
+        verb_fail(req, ERR_LIMIT, "use another connection",
+                  "a connection can have at most %d subscriptions", SUBSCRIPTIONS_MAX);
         return;
     }
     for (size_t i = 1; i < req->argc; i++) {
         if (!push_parse_channel(req->argv[i], &event) &&
             !parse_resume_channel(req->argv[i], &event, &after) &&
             !is_sentinel_channel(req->argv[i])) {
-            verb_fail(req, ERR_BADARG, "channels are called event:ID or event:ID:INDEX",
+            verb_fail(req, ERR_BADARG, "a channel name has the form event:ID or event:ID:INDEX",
                       "there is no such channel");
             return;
         }

@@ -130,7 +130,7 @@ static void run_subcommand(struct resp_conn *c, struct resp_request *req,
         verb_fail(req, ERR_BADARG,
                   "SENTINEL GET-MASTER-ADDR-BY-NAME NAME | MASTERS | MASTER NAME | REPLICAS NAME | "
                   "SENTINELS NAME",
-                  "this SENTINEL subcommand is not known, or no node serves");
+                  "unknown SENTINEL subcommand, or no node is available");
         return;
     }
     resp_complete(req);

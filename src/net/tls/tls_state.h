@@ -1,6 +1,6 @@
 /* Private declarations of net/tls. Only this folder and its tests may include this header. */
-#ifndef USHER_NET_TLS_IMPL_H
-#define USHER_NET_TLS_IMPL_H
+#ifndef USHER_NET_TLS_STATE_H
+#define USHER_NET_TLS_STATE_H
 
 #include <openssl/ssl.h>
 
