@@ -21,7 +21,8 @@ return policy {
     commands = {
         command { name = "typed", response = "Order[]", description = "Mine.", errors = { DENIED = "Never." },
             run = function() end },
-        command { name = "mistyped", response = "Odrer", run = function() end },
+        command { name = "mistyped", response = "Odrer", args = { { "tags", "string", meta = "TAG[,TAG...]" } },
+            run = function(_, request) return request.tags end },
     },
 }]]
 
@@ -97,6 +98,22 @@ describe("/openapi.json", function()
             found = found + 1
         end
         assert.truthy(found >= 11, found)
+    end)
+
+    it("types an argument with comma-separated values as a string or a list", function()
+        local function types(path, name)
+            local body = document.paths[path].post.requestBody.content["application/json"].schema
+            body = body["$ref"] and document.components.schemas[body["$ref"]:match "%w+$"] or body
+            local found = {}
+            for _, choice in ipairs(body.properties[name].anyOf or { body.properties[name] }) do
+                found[#found + 1] = choice.type
+            end
+            return found
+        end
+        assert.same({ "string", "array" }, types("/v1/best", "events"))
+        assert.same({ "string", "array" }, types("/shop/best", "events"))
+        assert.equal("a,b", run("mistyped", { tags = { "a", "b" } }))
+        assert.same({ "string", "array" }, types("/v1/mistyped", "tags"))
     end)
 
     it("has every webhook message", function()

@@ -23,7 +23,6 @@ local ARGUMENT_TYPES = { int = "integer", money = "integer", bool = "boolean", j
 -- These arguments accept more forms in JSON than their type implies.
 local WIDER_TYPES = {
     ["add-event chart"] = "string|table<string, any>[]|table<string, any>",
-    ["best events"] = "string|string[]",
     ["deploy-policy source"] = "string|table<string, string>",
     ["set value"] = "any",
 }
@@ -48,8 +47,14 @@ local function seat_schema()
     } } }
 end
 
+-- Returns whether the usage of an argument has the form "NAME[,NAME...]". The server then also accepts a JSON list.
+local function is_comma_separated(argument)
+    return argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) ~= nil
+end
+
 local function argument_schema(command, argument)
     local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
+        or is_comma_separated(argument) and "string|string[]"
     local one = argument.type == "seat" and seat_schema()
         or schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
     one.enum = argument.choices and argument.choices[1] and argument.choices
