@@ -28,7 +28,8 @@ struct access;
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e);
 
-struct access *access_new(void); /* Returns NULL if out of memory. */
+/* Returns NULL if out of memory. */
+struct access *access_new(void);
 void access_free(struct access *a);
 /* Adds a user and copies all arguments. `roles` is a NULL-terminated list, or NULL. Returns
  * ERR_BADARG for a malformed hash, an empty password or a duplicate name. */
@@ -39,7 +40,8 @@ int access_add(struct access *a, const char *name, const char *password, int lev
  * disables this. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
 uint64_t access_resends_ms(const struct access *a, struct span name);
-size_t access_count(const struct access *a); /* Returns the number of users, or 0 if `a` is NULL. */
+/* Returns the number of users, or 0 if `a` is NULL. */
+size_t access_count(const struct access *a);
 
 /* Returns the identity of a connection that has not authenticated. */
 struct policy_user access_anonymous(const struct access *a);

@@ -22,7 +22,8 @@ enum visitor_quota {
 };
 
 struct visitors;
-struct visitors *visitors_new(void); /* Returns NULL if out of memory. */
+/* Returns NULL if out of memory. */
+struct visitors *visitors_new(void);
 void visitors_free(struct visitors *v);
 
 /* Returns 0 if the quota allows `count` more now. Otherwise returns the number of seconds to wait,

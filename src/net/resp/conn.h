@@ -141,11 +141,15 @@ struct resp_conn {
     /* Newest log index seen, so that the connection reads its own writes (see request.h). */
     uint64_t seen_index;
     struct resend_state resends;
-    bool authenticated, resp3, reading, eof, ending /* closes after all output is sent */, closing;
+    bool authenticated, resp3, reading, eof, closing;
+    bool ending; /* True if the connection closes after all output has been sent. */
     unsigned failures;
-    uint64_t id, accepted_ms, last_request_ms /* initially accepted_ms */, partial_ms, stalled_ms;
-    size_t stalled_bytes; /* Bytes queued in the stream when stalled_ms was last set. */
-    struct buf name;      /* The name set by CLIENT SETNAME. */
+    uint64_t id, accepted_ms;
+    uint64_t last_request_ms; /* Time of the last request, or accepted_ms if there was none. */
+    uint64_t partial_ms;      /* Time since which a request has been incomplete, or 0. */
+    uint64_t stalled_ms;      /* Time of the last progress in sending pending output, or 0. */
+    size_t stalled_bytes;     /* Bytes queued in the stream when stalled_ms was last set. */
+    struct buf name;          /* The name set by CLIENT SETNAME. */
     struct auth_job *auth;
 
     struct subscription *subs;
@@ -186,36 +190,41 @@ struct resp {
 };
 
 /* conn.c */
-void resp_conn_end(struct resp_conn *c);  /* Closes after all output has been sent. */
-void resp_conn_kill(struct resp_conn *c); /* Closes immediately. */
-void resp_conn_schedule_flush(
-    struct resp_conn *c); /* Flushes at the end of this event loop iteration. */
+/* Closes after all output has been sent. */
+void resp_conn_end(struct resp_conn *c);
+/* Closes immediately. */
+void resp_conn_kill(struct resp_conn *c);
+/* Flushes at the end of this event loop iteration. */
+void resp_conn_schedule_flush(struct resp_conn *c);
 void resp_free_when_closed(struct resp *r);
 void resp_conn_set_reading(struct resp_conn *c, bool on);
 /* Returns the bytes in `out` and in the stream. */
 size_t resp_conn_unsent(const struct resp_conn *c);
 
 /* pipeline.c */
-struct resp_request *request_new(struct resp *r); /* Returns NULL if out of memory. */
+/* Returns NULL if out of memory. */
+struct resp_request *request_new(struct resp *r);
 void request_free(struct resp *r, struct resp_request *req);
 void requests_free(struct resp *r, struct resp_request *list);
 void request_swap_args(struct resp_request *a, struct resp_request *b);
 void request_append(struct resp_conn *c, struct resp_request *req);
-struct buf *
-resp_output(struct resp_request *req);        /* Returns the buffer to write the response to. */
-void resp_complete(struct resp_request *req); /* Marks the response as complete. May free `x`. */
-void resp_collect_responses(
-    struct resp_conn *c); /* Moves completed responses to conn->out, in order. */
+/* Returns the buffer to write the response to. */
+struct buf *resp_output(struct resp_request *req);
+/* Marks the response as complete. May free `req`. */
+void resp_complete(struct resp_request *req);
+/* Moves completed responses to conn->out, in order. */
+void resp_collect_responses(struct resp_conn *c);
 
 /* parse.c */
 /* Parses input until a flow control limit is reached, and buffers the rest. */
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len);
-void parse_buffered(struct resp_conn *c); /* Continues parsing the buffered input. */
+/* Continues parsing the buffered input. */
+void parse_buffered(struct resp_conn *c);
 /* Reports that a request timed out and closes the connection. */
 void parse_timed_out(struct resp_conn *c);
 void parse_free(struct resp_conn *c);
 bool resp_conn_can_parse(const struct resp_conn *c);
-/* Splits a line at spaces and tabs into the arguments of `x`. Single or double quotes protect
+/* Splits a line at spaces and tabs into the arguments of `req`. Single or double quotes protect
  * spaces. Returns false if the quotes are unbalanced or there are too many arguments. Call
  * request_resolve_args() afterwards to set the argument pointers. */
 bool parse_line(struct resp_request *req, const char *p, const char *end);
@@ -232,21 +241,25 @@ void verb_ok(struct resp_request *req);
 void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* batch_verb.c: runs the requests in `list` and responds to `x` with an array of their
+/* batch_verb.c: runs the requests in `list` and responds to `req` with an array of their
  * responses. */
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count);
-void parts_run(struct resp_conn *c); /* Starts the parts that are ready to run. */
+/* Starts the parts that are ready to run. */
+void parts_run(struct resp_conn *c);
 
-void multi_free(struct resp_conn *c); /* multi_verbs.c: discards all MULTI and WATCH state. */
+/* multi_verbs.c: discards all MULTI and WATCH state. */
+void multi_free(struct resp_conn *c);
 
 /* auth_verbs.c */
-void auth_reset(struct resp_conn *c); /* Makes the connection unauthenticated again. */
+/* Makes the connection unauthenticated again. */
+void auth_reset(struct resp_conn *c);
 /* Detaches a closing connection from its pending password check. */
 void auth_detach(struct resp_conn *c);
 
 /* push.c */
-void push_free(struct resp_conn *c); /* Ends all subscriptions. */
+/* Ends all subscriptions. */
+void push_free(struct resp_conn *c);
 /* Sends push messages that had to wait. Called at least once per second. */
 void push_resume(struct resp_conn *c);
 bool push_follows_event(const struct resp_conn *c);
@@ -267,14 +280,16 @@ void resends_record_lost(struct resp_conn *c);
 void resends_free(struct resp_conn *c);
 
 /* console_verbs.c */
-void console_pump(struct resp_conn *c); /* Starts the next statement, or resumes a paused one. */
+/* Starts the next statement, or resumes a paused one. */
+void console_pump(struct resp_conn *c);
 void console_free(struct resp_conn *c);
 /* Returns true if the connection is running something that must stop when the client disconnects: a
  * statement, a script or a node command that streams output. */
 bool console_is_streaming(const struct resp_conn *c);
 
 /* backup_verb.c */
-void backup_pump(struct resp_conn *c); /* Requests the next chunk if the output buffer has space. */
+/* Requests the next chunk if the output buffer has space. */
+void backup_pump(struct resp_conn *c);
 void backup_free(struct resp_conn *c);
 /* Appends a JSON object that describes the backup. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes);

@@ -59,7 +59,7 @@ static enum parsed protocol_error(struct resp_conn *c, const char *text)
 
 /* ---- Arguments ------------------------------------------------------------------------------- */
 
-/* Adds an argument of `len` bytes to argv. The caller appends the bytes to x->arg_bytes. */
+/* Adds an argument of `len` bytes to argv. The caller appends the bytes to req->arg_bytes. */
 static bool add_arg(struct resp_request *req, size_t len)
 {
     if (req->argc == req->argv_cap) {

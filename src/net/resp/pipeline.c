@@ -100,7 +100,7 @@ void resp_complete(struct resp_request *req)
         c->parts_running--;
     }
     if (c->requests.first == req) {
-        resp_collect_responses(c); /* This frees x. */
+        resp_collect_responses(c); /* This frees req. */
     }
     resp_conn_schedule_flush(c);
 }

@@ -24,9 +24,11 @@ struct resp_verb {
     const char *usage;
 };
 
-const struct resp_verb *verb_at(size_t i); /* Returns NULL if `i` is past the last verb. */
+/* Returns NULL if `i` is past the last verb. */
+const struct resp_verb *verb_at(size_t i);
 const struct resp_verb *verb_named(struct span name);
-/* Returns the verb that `x` names, or NULL if the request should go to the service as a command. */
+/* Returns the verb that `req` names, or NULL if the request should go to the service as a command.
+ */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req);
 int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e);
 /* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
@@ -35,7 +37,7 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
 /* Runs the verb `v`, which is the result of verb_find(). If `v` is NULL, submits the request to the
  * service. */
 void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v);
-/* Fills x->request for service_submit(), leaving out the first `skip` arguments. */
+/* Fills req->request for service_submit(), leaving out the first `skip` arguments. */
 void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip);
 
 /* auth_verbs.c */

@@ -52,7 +52,8 @@ struct tls {
 void tls_env_init(struct tls *t);
 
 /* tls_stream.c */
-bool tls_streams_init(struct tls *t); /* Returns false if out of memory. */
+/* Returns false if out of memory. */
+bool tls_streams_init(struct tls *t);
 void tls_streams_free(struct tls *t);
 void tls_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void tls_stream_write(struct env_stream *s, struct buf *b);

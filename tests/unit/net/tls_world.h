@@ -46,7 +46,8 @@ struct tls_world {
 
 void tls_world_start(struct tls_world *w);
 void tls_world_stop(struct tls_world *w);
-void tls_world_serve(struct tls_world *w, struct env_stream *stream); /* Starts serving a stream. */
+/* Starts serving a stream. */
+void tls_world_serve(struct tls_world *w, struct env_stream *stream);
 
 struct tls_client {
     struct tls_world *w;
@@ -67,7 +68,8 @@ struct tls_client {
 void tls_client_open(struct tls_world *w, struct tls_client *c, struct tls_client *before,
                      int version);
 void tls_client_send(struct tls_client *c, const void *data, size_t len);
-void tls_client_flush(struct tls_client *c); /* Sends OpenSSL's pending output. */
+/* Sends OpenSSL's pending output. */
+void tls_client_flush(struct tls_client *c);
 void tls_client_close(struct tls_client *c);
 /* Waits until `len` bytes have arrived in total. */
 bool tls_client_wait_for(struct tls_client *c, size_t len);

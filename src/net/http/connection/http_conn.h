@@ -93,8 +93,8 @@ struct http_conn {
     /* The exchange whose request is being read. It joins the list once its head is complete. */
     struct http_exchange *reading;
     QUEUE(struct http_exchange) pipeline;
-    size_t exchanges, bytes /* total size of their requests */;
-    struct buf in; /* Input that has been received but not parsed yet. */
+    size_t exchanges, bytes; /* Number of exchanges, and the total size of their requests. */
+    struct buf in;           /* Input that has been received but not parsed yet. */
     struct buf out;
     size_t queued; /* Bytes passed to the stream that the client has not read yet. */
     /* Total bytes passed to the stream, and total bytes sent as of the last sweep. */
@@ -109,8 +109,9 @@ struct http_conn {
     unsigned failures;            /* Number of consecutive failed logins. */
     struct login_attempt attempt; /* The login attempt of the request that is being read. */
     struct http_peer peer;
-    bool paused, eof, ending /* closes after all output is sent */, finished /* FIN sent */,
-        closing;
+    bool paused, eof, closing;
+    bool ending;   /* True if the connection closes after all output has been sent. */
+    bool finished; /* True once the server has sent its FIN. */
 };
 
 struct http {
@@ -156,9 +157,10 @@ struct http {
 /* The following functions are grouped by file. Each file calls only the files listed before it. */
 
 /* http_exchange.c */
-void http_conn_schedule_flush(
-    struct http_conn *c); /* Flushes at the end of this event loop iteration. */
-struct http_exchange *exchange_new(struct http_conn *c); /* Returns NULL if out of memory. */
+/* Flushes at the end of this event loop iteration. */
+void http_conn_schedule_flush(struct http_conn *c);
+/* Returns NULL if out of memory. */
+struct http_exchange *exchange_new(struct http_conn *c);
 void exchange_free(struct http_exchange *x);
 /* Updates the byte totals after the request has grown. */
 void exchange_update_size(struct http_exchange *x);
@@ -170,7 +172,8 @@ void exchange_rejected(struct http_conn *c, bool must_close);
 /* Returns the buffer to append the response to. The response may be written in pieces until
  * exchange_done() is called. */
 struct buf *exchange_out(struct http_exchange *x);
-void exchange_done(struct http_exchange *x); /* Marks the response as complete. May free `x`. */
+/* Marks the response as complete. May free `x`. */
+void exchange_done(struct http_exchange *x);
 void exchanges_collect(struct http_conn *c);
 /* Submits the command in x->args to the service. The callback receives the result, possibly before
  * this function returns. */
@@ -201,7 +204,8 @@ void respond_problem(struct http_exchange *x, int status, const struct error *e,
                      struct span fields);
 void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
                    ...) __attribute__((format(printf, 5, 6)));
-void respond_continue(struct http_exchange *x); /* Sends "100 Continue". */
+/* Sends "100 Continue". */
+void respond_continue(struct http_exchange *x);
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields);
 int problem_status(const struct error *e, bool has_key);
 
@@ -230,8 +234,10 @@ struct span proxy_configured_host(const struct http *h);
 bool proxy_detected(const struct http_exchange *x);
 /* Gets the client's IP address. */
 void proxy_client(const struct http_exchange *x, uint8_t out[16]);
-bool proxy_secure(const struct http_exchange *x);      /* Returns true if the client uses HTTPS. */
-struct span proxy_host(const struct http_exchange *x); /* Returns the public host and port. */
+/* Returns true if the client uses HTTPS. */
+bool proxy_secure(const struct http_exchange *x);
+/* Returns the public host and port. */
+struct span proxy_host(const struct http_exchange *x);
 /* Returns the path prefix that precedes the node's own paths in links, such as "/tickets". It is
  * empty if the node is at the root or does not know its prefix. */
 struct span proxy_prefix(const struct http_exchange *x);
@@ -308,8 +314,10 @@ void http_stream_tick(struct http_exchange *x, uint64_t now);
 void http_stream_end(struct http_exchange *x);
 /* Resumes a full stream after its output has been sent. */
 void http_stream_drained(struct http_exchange *x);
-void http_stream_free(struct http_exchange *x); /* Frees the exchange's stream, if it has one. */
-void http_streams_free(struct http *h);         /* Frees the server's state for streams. */
+/* Frees the exchange's stream, if it has one. */
+void http_stream_free(struct http_exchange *x);
+/* Frees the server's state for streams. */
+void http_streams_free(struct http *h);
 
 /* http_batch.c */
 void http_batch_run(struct http_exchange *x);
@@ -327,7 +335,8 @@ void shop_layouts_free(struct http *h);
 void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
 /* http_page.c */
-void page_serve(struct http_exchange *x, struct span name); /* Serves one file of the web pages. */
+/* Serves one file of the web pages. */
+void page_serve(struct http_exchange *x, struct span name);
 /* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same
  * page. */
 void page_redirect(struct http_exchange *x);
@@ -346,7 +355,8 @@ void llms_serve(struct http_exchange *x);
 void route_dispatch(struct http_exchange *x);
 
 /* http_conn.c */
-void http_conn_kill(struct http_conn *c); /* Closes the connection immediately. */
+/* Closes the connection immediately. */
+void http_conn_kill(struct http_conn *c);
 /* Enforces timeouts. Called once per second. */
 void http_conn_sweep(struct http_conn *c, uint64_t now);
 /* Stops reading requests and finishes those already read. */

@@ -42,7 +42,7 @@ struct http_stream {
     uint64_t last_write_ms; /* Time of the last write. */
     bool heartbeat; /* True to send heartbeats as events, because JavaScript cannot see comments. */
     bool full;      /* True if serving stopped because the output buffer was full. */
-    bool ready, headers_sent /* headers were written */;
+    bool ready, headers_sent;
 };
 
 struct http_streams {

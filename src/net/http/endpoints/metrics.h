@@ -7,8 +7,10 @@
 
 struct metrics;
 
-struct metrics *metrics_new(void);    /* Returns NULL if there is no memory. */
-void metrics_free(struct metrics *m); /* Call this after the service has closed. */
+/* Returns NULL if there is no memory. */
+struct metrics *metrics_new(void);
+/* Call this after the service has closed. */
+void metrics_free(struct metrics *m);
 void metrics_listen(struct metrics *m, struct service *s);
 /* Registers the one callback that appends further metrics. Their names must be unique. */
 void metrics_add(struct metrics *m, void (*write)(void *arg, struct buf *out), void *arg);

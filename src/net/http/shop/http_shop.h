@@ -57,7 +57,8 @@ bool shop_is_open(const struct http *h);
 /* Creates x->shop. Returns false after responding with an error. */
 bool shop_begin(struct http_exchange *x);
 bool shop_allows_argument(const struct shop_route *route, struct span argument);
-void shop_put_cookies(struct http_exchange *x); /* Sets or renews the guest cookies. */
+/* Sets or renews the guest cookies. */
+void shop_put_cookies(struct http_exchange *x);
 /* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
 /* Makes `g` the browser's guest, keeps the current one as an earlier guest, and sets the cookies.
@@ -73,9 +74,10 @@ void shop_change(struct http_exchange *x);
 /* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
-bool shop_count_codes(struct http_exchange *x); /* Counts the codes in x->args. */
-bool shop_check_booking_quota(struct http_exchange *x,
-                              unsigned seats); /* Always succeeds for a route that does not book. */
+/* Counts the codes in x->args. */
+bool shop_count_codes(struct http_exchange *x);
+/* Always succeeds for a route that does not book. */
+bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
 /* Provisionally counts the seats that x->args requests. */
 bool shop_reserve_quota(struct http_exchange *x);
 /* Replaces the provisional count with the command's result. `order` is the resulting order, if any.

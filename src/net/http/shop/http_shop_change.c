@@ -32,8 +32,8 @@ static int reject_argument(const struct shop_route *route, struct span name, str
     return e->code;
 }
 
-/* Validates one member of the request body and copies it to the command's arguments in v->body. A
- * `contact` member is converted into `metadata` instead. */
+/* Validates one member of the request body and copies it to the command's arguments in visit->body.
+ * A `contact` member is converted into `metadata` instead. */
 static int copy_member(struct shop_request *visit, struct json_scan *s, struct buf *metadata,
                        struct error *e)
 {
@@ -91,7 +91,7 @@ static int read_members(struct shop_request *visit, struct span json, struct buf
     return rc;
 }
 
-/* Builds the command's JSON arguments in v->body from the request body. */
+/* Builds the command's JSON arguments in visit->body from the request body. */
 static int read_body(struct shop_request *visit, struct span json, struct error *e)
 {
     struct buf metadata = BUF_INIT;

@@ -71,7 +71,7 @@ void parts_run(struct resp_conn *c)
         c->parts_running++;
         c->parts_write = write;
         if (may_be_part(req, v)) {
-            verb_run(c, req, v); /* This may free x. */
+            verb_run(c, req, v); /* This may free req. */
         }
     }
 }
@@ -143,7 +143,7 @@ void batch_verb(struct resp_conn *c, struct resp_request *req)
             return;
         }
     }
-    /* Parse all parts now. Their text belongs to x, which parts_begin() may free. */
+    /* Parse all parts now. Their text belongs to req, which parts_begin() may free. */
     struct error e;
     const struct span *text = req->argv + 1;
     for (struct resp_request *part = list; part != NULL; part = part->next, text++) {

@@ -151,7 +151,7 @@ static const struct store *local_store(const struct resp_conn *c)
     return cluster_store(service_cluster(c->server->o.service));
 }
 
-/* Replaces the arguments of `x` with the encoded transaction and submits it. Frees `encoded`. */
+/* Replaces the arguments of `req` with the encoded transaction and submits it. Frees `encoded`. */
 static void submit(struct resp_conn *c, struct resp_request *req, struct buf *encoded,
                    request_cb cb)
 {
