@@ -1,9 +1,9 @@
---- A machine whose resolver does not know `localhost`: a chroot or a container without /etc/hosts.
+--- Tests a machine whose resolver does not know `localhost`, such as a chroot or a container without /etc/hosts.
 local shim = require "spec.support.shim"
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
-describe("without anybody who knows localhost", function()
+describe("with a resolver that does not know localhost", function()
     local c
     setup(function()
         c = shim.new { start = false }
@@ -14,7 +14,7 @@ describe("without anybody who knows localhost", function()
     end)
     teardown(function() shim.close(c) end)
 
-    it("three nodes of localhost found a cluster and serve the program", function()
+    it("three nodes on localhost bootstrap a cluster and serve the command line", function()
         c:ready()
         local function usher(...)
             local env = c.env(1)
@@ -30,7 +30,7 @@ describe("without anybody who knows localhost", function()
         assert.same({ A1 = "booked" }, c:must(3, "seats", "1", "--linearizable").taken)
     end)
 
-    it("a node whose own name means loopback here listens where others reach it", function()
+    it("a node whose host name resolves to loopback also listens on other addresses", function()
         local port = cluster.free_port()
         local own = shim.new { n = 1, start = false }
         own:faults(1, "resolve 127.0.1.1 box.invalid\n")
@@ -39,14 +39,14 @@ describe("without anybody who knows localhost", function()
             :format(port, own.dir))
         own.nodes[1].port = port
         own:start(1)
-        process.wait_for("it serves on another address of this machine", 10, function()
+        process.wait_for("the node responds on another local address", 10, function()
             return own:call(1, "PING") == "PONG"
         end)
         assert.truthy(own.nodes[1].process:output():find("box.invalid resolves to a loopback address", 1, true))
         shim.close(own)
     end)
 
-    it("a name that means nothing is still an error", function()
+    it("a host name that does not resolve is still an error", function()
         local config = c.dir .. "/nowhere.lua"
         cluster.write(config, 'return { default = { "no.such.invalid:7000" } }')
         local status, _, err = process.run({ cluster.usher, "node", "--id", "0", "--file", config, "--data",

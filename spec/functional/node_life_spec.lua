@@ -1,10 +1,10 @@
---- A node's life as who runs it sees it: starts that fail, signals, names that lead nowhere.
+--- Tests a node's life cycle as its operator sees it: failed starts, restarts, signals and diagnostics.
 local cluster = require "spec.support.cluster"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 local socket = require "socket"
 
---- One node whose profile has a script with this text.
+--- Returns a cluster that is not started yet (one node, or `options.n`) whose profile has a script with this text.
 local function with_script(text, options)
     local c = cluster.new { n = options and options.n or 1, start = false }
     cluster.write(c.dir .. "/own.lua", text)
@@ -16,7 +16,7 @@ local function with_script(text, options)
 end
 
 describe("a node", function()
-    it("whose port is taken says so and ends, also with a timer in a script", function()
+    it("reports a port in use and exits, even if a script has timers", function()
         local c = with_script 'every("1h", function() end) every("20ms", function() end)'
         local other = assert(socket.bind("127.0.0.1", c.nodes[1].port))
         c:start(1)
@@ -26,17 +26,17 @@ describe("a node", function()
         c:close()
     end)
 
-    it("tells a change of members once, not again at each restart", function()
+    it("reports a membership change once, not again after a restart", function()
         local c = with_script('on("member", function(m) log.info("heard of " .. m.address) end)', { n = 2 })
         c.extra = ("scripts = { %q }"):format(c.dir .. "/own.lua")
         members.profile(c, { 1 })
         c:start(1)
-        process.wait_for("it leads", 10, function() return (c:json(1, "status") or {}).role == "leader" end)
+        process.wait_for("the node leads", 10, function() return (c:json(1, "status") or {}).role == "leader" end)
         members.profile(c, { 1, 2 })
         c:start(2)
         members.must(c, 1, "add-node", c.nodes[2].address)
         local function count(text) return select(2, c.nodes[1].process:output():gsub(text, "")) end
-        local told = process.wait_for("the script has heard", 10, function()
+        local told = process.wait_for("the member hook runs", 10, function()
             return count "heard of" > 0 and count "is a voter" == 1 and count "heard of"
         end)
         assert.equal(0, c:stop(1))
@@ -47,7 +47,7 @@ describe("a node", function()
         c:close()
     end)
 
-    it("is looked over by doctor, which ends with 1 when something is wrong", function()
+    it("is checked by `doctor`, which exits with 1 when it finds an error", function()
         local c = with_script('every("20ms", function() error "no luck" end)', { n = 2 })
         local function doctor()
             local rows = {}
@@ -59,10 +59,10 @@ describe("a node", function()
         c:ready()
         process.wait_for("the timer has failed", 10, function() return doctor().scripts.status == "warn" end)
         assert.truthy(doctor().scripts.text:find("no luck", 1, true))
-        assert.equal(0, (c:run "doctor")) -- warnings only
+        assert.equal(0, (c:run "doctor")) -- Warnings alone give status 0.
         local drained = c:follower()
         members.must(c, drained, "drain", "on")
-        process.wait_for("the drain is told", 10, function() return doctor().drain end)
+        process.wait_for("doctor reports the drain", 10, function() return doctor().drain end)
         assert.equal("ok", doctor().backup.status)
         members.must(c, drained, "drain", "off")
         c:stop(1)
@@ -74,23 +74,23 @@ describe("a node", function()
         c:close()
     end)
 
-    it("that waits for its cluster tells a command whom it waits for", function()
+    it("that is waiting for its cluster tells the client which node is missing", function()
         local c = cluster.new { start = false }
         c:start(1)
-        process.wait_for("it listens", 10, function() return c:call(1, "PING") end)
+        process.wait_for("the node listens", 10, function() return c:call(1, "PING") end)
         local asking = process.start({ cluster.usher, "events", "--at", c.nodes[1].address },
             { out = c.dir .. "/asking" })
-        process.wait_for("it is told", 8, function()
+        process.wait_for("the client prints the missing node", 8, function()
             return asking:output():find("waiting for " .. c.nodes[2].address, 1, true)
         end)
         assert.is_nil(asking:ended())
         c:start(2)
         c:start(3)
-        assert.equal(0, asking:wait(30)) -- and then the command is answered
+        assert.equal(0, asking:wait(30)) -- The command completes once the cluster is up.
         c:close()
     end)
 
-    it("keeps as many backups of a kind as it is told", function()
+    it("keeps only the newest backups of a series with --keep", function()
         local c = cluster.new { n = 1 }
         for _, name in ipairs { "monday", "2026-05-01", "2026-05-02", "2026-05-03" } do
             c:must(1, "backup", name .. ".usher", "--keep", "2")
@@ -101,19 +101,19 @@ describe("a node", function()
         c:close()
     end)
 
-    it("reads its scripts anew at SIGHUP and goes on", function()
+    it("reloads its scripts on SIGHUP and keeps running", function()
         local c = with_script 'log.info("first edition")'
         c:start(1)
         c:ready()
         cluster.write(c.dir .. "/own.lua", 'log.info("second edition")')
         c.nodes[1].process:signal "sighup"
-        process.wait_for("the script is there", 10, function()
+        process.wait_for("the scripts are reloaded", 10, function()
             return c.nodes[1].process:output():find("SIGHUP: reloaded all scripts", 1, true)
         end)
         assert.truthy(c.nodes[1].process:output():find("second edition", 1, true), c:logs())
         cluster.write(c.dir .. "/own.lua", "this is no Lua")
         c.nodes[1].process:signal "sighup"
-        process.wait_for("the mistake is told", 10, function()
+        process.wait_for("the error is logged", 10, function()
             return c.nodes[1].process:output():find("the scripts keep running unchanged", 1, true)
         end)
         assert.equal("leader", c:must(1, "status").role)

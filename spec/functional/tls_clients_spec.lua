@@ -1,5 +1,5 @@
---- TLS as clients meet it: curl, redis-cli and the program itself believe a node once they have its
---- authority's certificate, and certificates change while the node runs.
+--- Tests TLS from the client's side. curl, redis-cli and usher must trust a node once they have its CA certificate, and
+--- certificates must be replaceable while the node runs.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -7,7 +7,7 @@ local socket = require "socket"
 
 local SECRET = "4f1c9a40b7e2d6538a90c1d7"
 
---- One command line of a real client.
+--- Runs a command and returns its exit status, stdout and stderr.
 local function run(...) return process.run { ... } end
 
 local function redis_cli(c, i, ca, ...)
@@ -22,14 +22,14 @@ local function curl(port, ca, path, ...)
     return run(table.unpack(words))
 end
 
---- Waits for a new line in node i's log.
+--- Waits until the log of node i contains the text.
 local function log_says(c, i, text)
     process.wait_for("the log says: " .. text, 20, function()
         return c.nodes[i].process:output():find(text, 1, true)
     end)
 end
 
-describe("a cluster with certificates of its own", function()
+describe("a cluster with automatic certificates", function()
     local c, web, ca
     setup(function()
         web = cluster.free_port(3)
@@ -60,11 +60,11 @@ describe("a cluster with certificates of its own", function()
         assert.equal(9, c:must(1, "seats", "1", "--linearizable").counts.booked)
     end)
 
-    it("knows within minutes of a client whose machine is gone, whatever it speaks", function()
+    it("enables TCP keepalive on RESP and HTTP connections", function()
         for _, port in ipairs { c.nodes[1].port, web } do
             local tcp = assert(socket.connect("127.0.0.1", port))
             local ends = ("sport = :%d and dport = :%d"):format(port, (select(2, tcp:getsockname())))
-            local timer = process.wait_for("it is accepted", 20, function()
+            local timer = process.wait_for("the node accepts the connection", 20, function()
                 return select(2, run("ss", "-tno", ends)):match("keepalive,(%w+)")
             end)
             tcp:close()
@@ -72,13 +72,13 @@ describe("a cluster with certificates of its own", function()
         end
     end)
 
-    it("is believed by usher with the profile alone", function()
+    it("is trusted by usher with only the profile", function()
         local status, out, err = run(cluster.usher, "--file", c.config, "-w", "json", "whoami")
         assert.equal(0, status, err)
         assert.equal("admin", json.decode(out).access)
     end)
 
-    it("is believed by nobody who lacks its authority", function()
+    it("is not trusted by clients that lack its CA certificate", function()
         assert.matches("certificate verify failed", select(3, redis_cli(c, 1, nil, "whoami")))
         assert.equal(60, (curl(web, nil, "/livez")))
         local status, _, err = run(cluster.usher, "--at", "rediss://" .. c.nodes[1].address, "whoami")
@@ -86,7 +86,7 @@ describe("a cluster with certificates of its own", function()
         assert.matches("cannot verify the certificate.*`usher tls ca` prints the cluster's", err)
     end)
 
-    it("has a console with TLS", function()
+    it("serves the console over TLS", function()
         local status, out, err = run(cluster.usher, "console", "rediss://" .. c.nodes[2].address, "--ca", ca,
             "-w", "json", "-c", "whoami")
         assert.equal(0, status, err)
@@ -94,8 +94,8 @@ describe("a cluster with certificates of its own", function()
     end)
 end)
 
---- Files of a certificate for localhost in `dir`, signed by an authority of that name.
----@return string authority its certificate
+--- Creates a CA named `authority` in `dir`, and a certificate for localhost signed by it (node.pem and node.key).
+---@return string authority Path of the CA certificate.
 local function sign(dir, authority, days)
     local function openssl(...)
         local status, _, err = run("openssl", ...)
@@ -121,24 +121,24 @@ describe("a node with certificate files", function()
             c.nodes[1].address, c.dir, web, c.dir .. "/node.pem", c.dir .. "/node.key", c.dir .. "/first.pem"))
         first = sign(c.dir, "first")
         c:start(1)
-        process.wait_for("the node serves", 20, function() return (curl(web, first, "/readyz", "-f")) == 0 end)
+        process.wait_for("the node is ready", 20, function() return (curl(web, first, "/readyz", "-f")) == 0 end)
     end)
     teardown(function() c:close() end)
 
-    it("refuses who comes without TLS, with the way in", function()
+    it("rejects plaintext clients and tells them how to connect", function()
         local _, why = c:call(1, "whoami")
         assert.equal("NOPERM this node requires TLS; use rediss:// or redis-cli --tls", why)
         local _, out = run("curl", "-sS", ("http://localhost:%d/v1/events"):format(web))
         assert.equal(("this node requires TLS; use https://localhost:%d\n"):format(web), out)
     end)
 
-    it("is spoken to with TLS by who is sent to it by a node", function()
+    it("is reached over TLS at an address that the cluster reports", function()
         local status, _, err = run(cluster.usher, "bench", "--requests", "20", "--clients", "2", "--at",
             "rediss://" .. c.nodes[1].address, "--ca", first)
         assert.equal(0, status, err)
     end)
 
-    it("shows new files after SIGHUP, to clients of usher with the profile too", function()
+    it("serves the new certificate after SIGHUP, even to usher clients that use the profile", function()
         assert.equal(0, (run(cluster.usher, "--file", c.config, "whoami")))
         local second = sign(c.dir, "second")
         assert.equal(0, (curl(web, first, "/livez")))
@@ -152,7 +152,7 @@ describe("a node with certificate files", function()
         first = second
     end)
 
-    it("keeps what it has when the new files are of no use", function()
+    it("keeps its current certificate when the new files are unusable", function()
         local useless = {
             { "node.pem contains no certificate", function() cluster.write(c.dir .. "/node.pem", "nothing") end },
             { "node.pem expired on ", function() sign(c.dir, "third", 0) end },
@@ -169,7 +169,7 @@ describe("a node with certificate files", function()
         end
     end)
 
-    it("does not start with files that do not belong together, and says which", function()
+    it("does not start if key and certificate do not match, and names both files", function()
         assert.equal(0, c:stop(1))
         local status, _, err = run(cluster.usher, "config", "check", "--file", c.config)
         assert.equal(1, status)
@@ -180,7 +180,7 @@ describe("a node with certificate files", function()
             c.nodes[1].process:output())
     end)
 
-    it("starts with one that has ended, for its cluster, and says that clients refuse it", function()
+    it("starts with an expired certificate, and warns that clients will reject it", function()
         local last = sign(c.dir, "last", 0)
         local status, _, err = run(cluster.usher, "config", "check", "--file", c.config)
         assert.equal(1, status)
