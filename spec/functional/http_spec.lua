@@ -1,4 +1,4 @@
---- The web address of real nodes, through curl alone: a seat is sold through each of three nodes.
+--- Tests the HTTP interface of three real nodes, using only curl.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
@@ -8,14 +8,14 @@ local read = require("spec.support.files").read
 describe("HTTP", function()
     local c, web
     setup(function()
-        local port = cluster.free_port(3) -- nodes on one machine take the next ones
+        local port = cluster.free_port(3) -- Nodes on one machine use consecutive ports.
         web = curl.new(port)
         c = cluster.new { profile = ('web = { listen = "localhost:%d" }'):format(port) }
         c:must(1, "add-event", "1", '[{"row":"C","seats":8}]')
     end)
     teardown(function() c:close() end)
 
-    it("sells a seat through each node, whatever happens to the leader", function()
+    it("sells a seat through each node, even when the leader is killed", function()
         for i = 1, 3 do
             local own, other = "C" .. i, "C" .. i % 3 + 1
             local status, events = web:get(i, "/v1/events")
@@ -38,7 +38,7 @@ describe("HTTP", function()
             assert.equal(own, refused.seat)
             assert.truthy(#refused.free_nearby > 0)
             if i == 2 then c:kill(c:leader()) end
-            for node = 1, 3 do -- through any that lives
+            for node = 1, 3 do -- Confirm through every running node.
                 if c:running(node) then
                     status, again = web:post(node, "/v1/confirm", { order = order.order }, "-H", key .. "c")
                     assert.equal(200, status, json.encode(again))
@@ -56,7 +56,7 @@ describe("HTTP", function()
         end
     end)
 
-    it("tells the page where the other nodes are, unless it came through a proxy", function()
+    it("gives the shop page the other nodes' URLs, unless the request came through a proxy", function()
         local _, settings = web:get(2, "/shop/settings")
         local other = "http://localhost:%d"
         assert.same({ other:format(web.port), other:format(web.port + 2) }, settings.nodes)
@@ -64,7 +64,7 @@ describe("HTTP", function()
         assert.same({}, settings.nodes)
     end)
 
-    it("lets the same request wait for itself, through all nodes at once", function()
+    it("creates one order for concurrent requests with the same key, through all nodes", function()
         local files = {}
         for i = 1, 12 do files[i] = ("%s/same-%d"):format(c.dir, i) end
         local argv = { "curl", "-sS", "-Z", "--json", '{"event":"1","customer":"ivy","seats":["C7"]}', "-H",
@@ -84,11 +84,11 @@ describe("HTTP", function()
         assert.is_nil(next(orders, order), "one request, two orders")
     end)
 
-    it("does not send again what the client has", function()
+    it("returns 304 while the client's ETag is current", function()
         local status, _, headers = web:get(1, "/v1/events/1/seats")
         assert.equal(200, status)
         local tag = "If-None-Match: " .. headers.etag
-        c:must(1, "set", "something", "else") -- the log goes on, the map does not change
+        c:must(1, "set", "something", "else") -- The log advances, but the seat map does not change.
         local body
         status, body = web:get(1, "/v1/events/1/seats", "-H", tag)
         assert.same({ 304, "" }, { status, body })
@@ -96,7 +96,7 @@ describe("HTTP", function()
         assert.equal(200, (web:get(1, "/v1/events/1/seats", "-H", tag)))
     end)
 
-    it("answers each request of a batch by itself", function()
+    it("returns a separate response for each request of a batch", function()
         local batch = {
             { command = "book", arguments = { event = "1", customer = "dora", seats = { "C5" } } },
             { command = "book", arguments = { event = "1", customer = "emil", seats = { "C5" } } },
@@ -120,7 +120,7 @@ describe("HTTP", function()
         assert.equal(400, (web:post(1, "/v1/batch", { command = "book" })))
     end)
 
-    it("leads through a long list page by page, all of one state", function()
+    it("pages through a long list from one consistent state", function()
         local batch = {}
         for i = 1, 2020 do
             batch[#batch + 1] = { command = "add-event", arguments = { id = ("many%04d"):format(i), chart = "1" } }
@@ -134,7 +134,7 @@ describe("HTTP", function()
         local sold = c:must(1, "book", "many2020", "finn", "C1")
         c:must(2, "events", "--min-index", tostring(math.tointeger(sold.index)))
         assert.truthy(select(3, web:get(2, second))["usher-changed-since"], "another node has the newer state alone")
-        c:must(1, "remove-event", "many0999") -- the one that the cursor names
+        c:must(1, "remove-event", "many0999") -- The cursor points at this event.
         local _, middle, behind = web:get(1, second)
         assert.equal("many1000", middle[1].event)
         local _, last, ended = web:get(1, behind.link:match("^<(/[^>]+)>"))
@@ -146,7 +146,7 @@ describe("HTTP", function()
             assert.same({ 400, "the cursor is not valid for this list" }, { status, problem.detail })
         end
         math.randomseed(19)
-        for _ = 1, 40 do -- cut anywhere, or with any bytes as its id
+        for _ = 1, 40 do -- Try truncated cursors, and cursors with random bytes as the ID.
             local cursor = second:sub(1, math.random(#"/v1/events?cursor=", #second - 1))
             for _ = 1, #cursor > 50 and math.random(0, 140) or 0 do
                 cursor = cursor .. ("%02x"):format(math.random(0, 255))
@@ -171,8 +171,8 @@ describe("HTTP", function()
         assert.same({ 2020, 3 }, { #seen, pages })
     end)
 
-    it("lets programs in by keys, until they are revoked", function()
-        local stranger = { "-H", "Via: 1.1 proxy" } -- which makes nobody an admin
+    it("accepts API keys until they are revoked", function()
+        local stranger = { "-H", "Via: 1.1 proxy" } -- Proxied requests do not get local admin access.
         local function ask(i, key, command, arguments)
             return web:post(i, "/v1/" .. command, arguments or {}, "-H", "Authorization: Bearer " .. key,
                 table.unpack(stranger))
@@ -196,7 +196,7 @@ describe("HTTP", function()
         assert.equal(401, (ask(1, made.key, "orders")))
     end)
 
-    it("says which port is taken, and what to do", function()
+    it("reports a port that is in use, with a hint", function()
         local other = ("%s/taken.lua"):format(c.dir)
         cluster.write(other, ('return { default = { nodes = { "localhost:%d" }, web = { listen = "localhost:%d" } } }')
             :format(cluster.free_port(), web.port))
@@ -207,7 +207,7 @@ describe("HTTP", function()
         assert.truthy(err:find(message, 1, true), err)
     end)
 
-    it("is told by its profile, where a mistake is named", function()
+    it("reports errors in the profile's `web` table by key", function()
         local file = c.dir .. "/web.lua"
         local function check(web_table)
             cluster.write(file, ('return { default = { nodes = { "localhost:1" }, web = %s } }'):format(web_table))
@@ -218,7 +218,8 @@ describe("HTTP", function()
             ['{ listen = "8000" }'] = "default.web.listen: `8000` is not a valid address",
             ['{ names = { "a" } }'] = "default.web.listen: is missing",
             ['{ listn = "localhost:8000" }'] = "default.web.listn: unknown key; did you mean `listen`?",
-            ['{ listen = "a:1", origins = { "https://a/" } }'] = "default.web.origins[1]: `https://a/` is not a valid origin",
+            ['{ listen = "a:1", origins = { "https://a/" } }'] =
+                "default.web.origins[1]: `https://a/` is not a valid origin",
             ['{ listen = "a:1", names = { "a:80" } }'] = "default.web.names[1]: `a:80` is not a valid host name",
             ['"localhost:8000"'] = "default.web: must be a table",
         } do
@@ -229,7 +230,7 @@ describe("HTTP", function()
         assert.is_nil(said:find("BADARG", 1, true), said)
     end)
 
-    it("is told on the node's own address where it is served", function()
+    it("responds on the node's own port with 421 and the correct URL", function()
         local status, text = web:get(1, "/", "--connect-to", ("::localhost:%d"):format(c.nodes[1].port))
         assert.equal(421, status)
         assert.truthy(text:find(web:address(1, ""), 1, true))
