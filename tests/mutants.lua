@@ -439,7 +439,7 @@ return {
     {
         name = "session-walks-free-slots", breaks = "a session never scans request slots that were freed",
         file = "src/net/resp/verbs/console_verbs.c",
-        from = "restart the scan. */\n            req = c->head;",
+        from = "restart the scan. */\n            req = c->requests.first;",
         to = "restart the scan. */\n            req = req->next;",
         test = "test_session", case = "test_reset_among_waiting",
     },
