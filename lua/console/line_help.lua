@@ -47,7 +47,7 @@ local function word_at(line, at)
     end
     while at <= #line do
         local c = line:sub(at, at)
-        if c == "\\" and quote ~= "'" and at < #line then -- as in src/script/library/command_words.c
+        if c == "\\" and quote ~= "'" and at < #line then -- as in src/script/tasks/script_session.c
             at = at + 1
             parts[#parts + 1] = line:sub(at, at)
         elseif quote and c == quote then

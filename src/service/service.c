@@ -17,7 +17,6 @@
 #include "service/requests/transaction.h"
 #include "service/service_impl.h"
 #include "service/upkeep/upkeep.h"
-#include "service/watching/request_feed.h"
 #include "service/watching/seat_watch.h"
 
 /* ---- Requests ----------------------------------------------------------------- */
@@ -168,7 +167,7 @@ static void submit(struct service *s, struct request *r, bool transaction)
 
 void service_submit(struct service *s, struct request *r)
 {
-    request_feed_tell(s, r);
+    service_report_request(s, r);
     submit(s, r, false);
 }
 

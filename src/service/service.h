@@ -78,6 +78,8 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
 void service_sink(struct service *s, struct request_sink *out);
 
 void service_submit(struct service *s, struct request *r);
+/* Reports a request to the subscribers of FEED_REQUESTS. service_submit() does this itself. */
+void service_report_request(struct service *s, const struct request *r);
 /* Submits a request whose arguments encode a transaction (requests/transaction.h). */
 void service_submit_transaction(struct service *s, struct request *r);
 /* Cancels a request, so that its callback is never called. A write that is already in the log still

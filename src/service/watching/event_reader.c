@@ -45,7 +45,7 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     (void)event;
     (void)index;
     (void)json;
-    /* Pause until the next event_reader_take(). The history keeps the changes in between. */
+    /* Pause until the next event_reader_next(). The history keeps the changes in between. */
     watch_pause(r->watch, true);
     r->cb(r->arg);
 }
@@ -118,39 +118,39 @@ static bool is_transient(int code)
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* Consumes the loaded state and returns what to deliver. NEWS_NONE means that there is nothing to
+/* Consumes the loaded state and returns what to deliver. UPDATE_NONE means that there is nothing to
  * deliver from it and the caller must decide again what the reader needs. */
-static enum event_news take_state(struct event_reader *r, struct event_news_item *out)
+static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
     r->state = NULL;
     const struct event_state *st = r->delivered;
     if (st->error.code == ERR_NOTFOUND && (!st->newest || r->state_shared)) {
         r->missing = true;
-        return NEWS_NONE;
+        return UPDATE_NONE;
     }
     if (st->error.code != 0) {
         /* The event may be created later. Its changes will then wake the reader, so there is no
          * need to poll. */
         r->index_valid = r->index_valid || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
-        return is_transient(st->error.code) ? NEWS_LATER : NEWS_FAILED;
+        return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
     /* A reader that got a usable state may share the next one too. */
     r->state_shared = r->state_shared && !reaches;
     if (r->validating && reaches) {
         r->index_valid = true;
-        return NEWS_NONE;
+        return UPDATE_NONE;
     }
     if (!reaches && r->state_shared) {
         /* The shared state is too old, so the reader makes its own request next. */
-        return NEWS_NONE;
+        return UPDATE_NONE;
     }
     r->after = st->index;
     r->index_valid = true;
-    *out = (struct event_news_item){ .index = st->index, .json = buf_span(&st->json) };
-    return NEWS_STATE;
+    *out = (struct event_update){ .index = st->index, .json = buf_span(&st->json) };
+    return UPDATE_STATE;
 }
 
 enum need {
@@ -189,17 +189,17 @@ static enum need next_need(struct event_reader *r)
     return NEED_NOTHING;
 }
 
-/* Requests the event's full state. Returns NEWS_NONE if it is available immediately, NEWS_LATER if
- * the reader must wait, or NEWS_FAILED if the reader lacks access. */
-static enum event_news request_state(struct event_reader *r, bool newest,
-                                     struct event_news_item *out)
+/* Requests the event's full state. Returns UPDATE_NONE if it is available immediately, UPDATE_LATER
+ * if the reader must wait, or UPDATE_FAILED if the reader lacks access. */
+static enum event_update_kind request_state(struct event_reader *r, bool newest,
+                                            struct event_update *out)
 {
     static const struct error forbidden = { .code = ERR_NOPERM,
                                             .message = "you may not see this event's seats" };
     const struct command_def *seats = registry_find(r->service->registry, span_of("seats"));
     if (seats != NULL && r->access < seats->access) {
         out->error = &forbidden;
-        return NEWS_FAILED;
+        return UPDATE_FAILED;
     }
     r->state = event_state_get(r->service, event_of(r), r->after == EVENT_READER_NEW ? 0 : r->after,
                                newest, !r->state_shared);
@@ -207,41 +207,41 @@ static enum event_news request_state(struct event_reader *r, bool newest,
     if (r->state != NULL && r->state->loading) {
         start_waiting(r);
     }
-    return r->state == NULL || r->state->loading ? NEWS_LATER : NEWS_NONE;
+    return r->state == NULL || r->state->loading ? UPDATE_LATER : UPDATE_NONE;
 }
 
 /* ---- Delivering updates --------------------------------------------------------------------- */
 
-static enum event_news take_change(struct event_reader *r, struct event_news_item *out)
+static enum event_update_kind deliver_change(struct event_reader *r, struct event_update *out)
 {
     struct change_view change;
     if (!history_next(watch_history(r->service), event_of(r), r->after, &r->cursor, &change)) {
-        return NEWS_NONE;
+        return UPDATE_NONE;
     }
     r->after = change.index;
-    *out = (struct event_news_item){ .index = change.index, .json = change.json };
-    return change.removed ? NEWS_REMOVED : NEWS_CHANGE;
+    *out = (struct event_update){ .index = change.index, .json = change.json };
+    return change.removed ? UPDATE_REMOVED : UPDATE_CHANGE;
 }
 
-enum event_news event_reader_take(struct event_reader *r, struct event_news_item *out)
+enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out)
 {
-    enum event_news news = NEWS_NONE;
+    enum event_update_kind update = UPDATE_NONE;
     watch_pause(r->watch, false);
-    while (news == NEWS_NONE) {
+    while (update == UPDATE_NONE) {
         release_state(&r->delivered);
         if (r->state != NULL) {
-            news = r->state->loading ? NEWS_LATER : take_state(r, out);
+            update = r->state->loading ? UPDATE_LATER : deliver_state(r, out);
             continue;
         }
         enum need need = next_need(r);
         if (need == NEED_NOTHING) {
             r->index_valid = r->index_valid || r->service->cluster != NULL;
-            return take_change(r, out);
+            return deliver_change(r, out);
         }
         r->validating = need == NEED_CHECK;
-        news = request_state(r, need != NEED_STATE, out);
+        update = request_state(r, need != NEED_STATE, out);
     }
-    return news;
+    return update;
 }
 
 void event_reader_close(struct event_reader *r)

@@ -10,39 +10,39 @@
 
 struct event_reader;
 
-enum event_news {
-    NEWS_NONE,    /* There is nothing new. The callback runs when there is. */
-    NEWS_LATER,   /* There is nothing yet, because the full state is still loading. */
-    NEWS_CHANGE,  /* The changes of one log entry. */
-    NEWS_STATE,   /* The response of `seats`, which replaces all changes up to its index. */
-    NEWS_REMOVED, /* The event was removed. This is its last change. */
-    NEWS_FAILED   /* The state cannot be read, and retrying would not help. */
+enum event_update_kind {
+    UPDATE_NONE,    /* There is nothing new. The callback runs when there is. */
+    UPDATE_LATER,   /* There is nothing yet, because the full state is still loading. */
+    UPDATE_CHANGE,  /* The changes of one log entry. */
+    UPDATE_STATE,   /* The response of `seats`, which replaces all changes up to its index. */
+    UPDATE_REMOVED, /* The event was removed. This is its last change. */
+    UPDATE_FAILED   /* The state cannot be read, and retrying would not help. */
 };
 
 /* One update. It is valid until the next call on the same reader, and only in the current event
  * loop iteration. */
-struct event_news_item {
+struct event_update {
     uint64_t index;
     struct span json;
-    const struct error *error; /* Set for NEWS_FAILED. */
+    const struct error *error; /* Set for UPDATE_FAILED. */
 };
 
 /* The `after` value for a client that has seen nothing yet. It receives the full state first. */
 #define EVENT_READER_NEW UINT64_MAX
 
 /* Signals that an update may be available. It may be called during a commit, and it may close the
- * reader. Further changes are not signaled until event_reader_take() has been called. */
+ * reader. Further changes are not signaled until event_reader_next() has been called. */
 typedef void (*event_reader_cb)(void *arg);
 
 /* Opens a reader. `after` is the newest index that the client has seen, or EVENT_READER_NEW.
  * `access` is the client's access level; if it is too low for `seats`, reading the full state fails
  * with NOPERM. Returns NULL if memory runs out or the event ID is too long. Call
- * event_reader_take() before waiting for `cb`. */
+ * event_reader_next() before waiting for `cb`. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        int access, event_reader_cb cb, void *arg);
-/* Gets the next update. Call it until it returns NEWS_NONE or NEWS_LATER. Also call it once per
+/* Gets the next update. Call it until it returns UPDATE_NONE or UPDATE_LATER. Also call it once per
  * second, so that transient failures are retried. */
-enum event_news event_reader_take(struct event_reader *r, struct event_news_item *out);
+enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out);
 void event_reader_close(struct event_reader *r);
 
 #endif

@@ -4,7 +4,7 @@
  *
  * The values of --code and --password are replaced by ***, because even operators must not see
  * them. Without a subscriber, the feed costs one branch per request. */
-#include "service/watching/request_feed.h"
+#include "service/service.h"
 
 #include <string.h>
 
@@ -52,7 +52,7 @@ static void put_arguments(struct buf *b, const struct request *r)
     buf_put_u8(b, ']');
 }
 
-void request_feed_tell(struct service *s, const struct request *r)
+void service_report_request(struct service *s, const struct request *r)
 {
     struct buf b = BUF_INIT;
     if (!feed_has_requests(s)) {

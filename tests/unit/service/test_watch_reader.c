@@ -20,16 +20,16 @@ struct follower {
 static void read_updates(void *arg)
 {
     struct follower *f = arg;
-    struct event_news_item item;
-    enum event_news news;
-    while (!f->slow && (news = event_reader_take(f->reader, &item)) > NEWS_LATER) {
-        if (news == NEWS_FAILED) {
+    struct event_update item;
+    enum event_update_kind update;
+    while (!f->slow && (update = event_reader_next(f->reader, &item)) > UPDATE_LATER) {
+        if (update == UPDATE_FAILED) {
             f->code = item.error->code;
             f->failures++;
             return;
         }
-        f->states += news == NEWS_STATE;
-        assert_true(news == NEWS_STATE || item.index > f->index);
+        f->states += update == UPDATE_STATE;
+        assert_true(update == UPDATE_STATE || item.index > f->index);
         assert_true(f->received < UPDATES_MAX);
         f->indices[f->received++] = f->index = item.index;
         (void)snprintf(f->last, sizeof f->last, "%.*s", SPAN_ARG(item.json));
@@ -298,7 +298,7 @@ static void test_idle_readers_cost_nothing(void **state)
     (void)state;
     enum { CROWD = 400000 };
     static struct event_reader *crowd[CROWD];
-    struct event_news_item item;
+    struct event_update item;
     struct ask a[3] = { 0 };
     struct world *w = start_three_nodes(9);
     struct node *l = world_wait_leader(w);
@@ -306,7 +306,7 @@ static void test_idle_readers_cost_nothing(void **state)
     for (size_t i = 0; i < CROWD; i++) {
         crowd[i] = event_reader_open(l->service, span_of("1"), EVENT_READER_NEW, ACCESS_ADMIN,
                                      count_call, &calls);
-        assert_int_equal(event_reader_take(crowd[i], &item), NEWS_LATER);
+        assert_int_equal(event_reader_next(crowd[i], &item), UPDATE_LATER);
     }
     for (size_t i = 0; i < CROWD / 2; i++) {
         event_reader_close(crowd[i]);
@@ -316,11 +316,11 @@ static void test_idle_readers_cost_nothing(void **state)
     expect_ok(&a[0], l, "book 1 ann A1");
     expect_ok(&a[1], l, "book 1 ann A2");
     assert_int_equal(calls, CROWD / 2);
-    assert_int_equal(event_reader_take(crowd[CROWD - 1], &item), NEWS_STATE);
+    assert_int_equal(event_reader_next(crowd[CROWD - 1], &item), UPDATE_STATE);
     expect_ok(&a[2], l, "book 1 ann A3");
     assert_int_equal(calls, CROWD / 2 + 1);
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(event_reader_take(crowd[CROWD - 1], &item), NEWS_CHANGE);
+        assert_int_equal(event_reader_next(crowd[CROWD - 1], &item), UPDATE_CHANGE);
         assert_int_equal(item.index, json_number(&a[i], "index"));
     }
     for (size_t i = CROWD / 2; i < CROWD; i++) {

@@ -144,7 +144,7 @@ static void put_data(struct buf *b, struct span text)
     }
 }
 
-static void put_event(struct http_stream *s, const struct event_news_item *item)
+static void put_event(struct http_stream *s, const struct event_update *item)
 {
     begin_stream(s);
     struct buf *b = exchange_out(s->exchange);
@@ -200,8 +200,8 @@ static bool has_buffer_space(const struct http_exchange *x)
 static bool serve_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
-    struct event_news_item item;
-    enum event_news news = NEWS_LATER;
+    struct event_update item;
+    enum event_update_kind update = UPDATE_LATER;
     struct error e;
     bool wrote_any = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
@@ -210,24 +210,24 @@ static bool serve_stream(struct http_stream *s)
         } /* Otherwise the node has BEGIN_MS to catch up. */
         return true;
     }
-    while (has_buffer_space(x) && (news = event_reader_take(s->reader, &item)) > NEWS_LATER) {
+    while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
         wrote_any = true;
-        if (news == NEWS_FAILED) {
+        if (update == UPDATE_FAILED) {
             fail_stream(s, item.error);
             return true;
         }
         if (!is_head(x)) {
             put_event(s, &item);
         }
-        if (news == NEWS_REMOVED || is_head(x)) {
+        if (update == UPDATE_REMOVED || is_head(x)) {
             end_stream(x);
             return true;
         }
     }
     s->full = !has_buffer_space(x);
-    if (news == NEWS_NONE && is_head(x)) {
+    if (update == UPDATE_NONE && is_head(x)) {
         end_stream(x);
-    } else if (news == NEWS_NONE) {
+    } else if (update == UPDATE_NONE) {
         begin_stream(s);
     }
     return wrote_any;

@@ -16,7 +16,7 @@
 
 #include "base/mem.h"
 #include "net/resp/verbs.h"
-#include "service/watching/request_feed.h"
+#include "service/service.h"
 
 static void exec_watched(struct resp_conn *c, struct resp_request *req);
 
@@ -329,7 +329,7 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     part->at_leader = def != NULL && def->kind == COMMAND_TRANSACTION;
     if (part->at_leader) {
         verb_prepare(c, part, skip);
-        request_feed_tell(c->server->o.service, &part->request);
+        service_report_request(c->server->o.service, &part->request);
         transaction_put_command(encoded, part->request.argv, part->request.argc);
     }
 }

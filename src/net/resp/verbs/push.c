@@ -90,14 +90,14 @@ static void on_news(void *arg)
 {
     struct subscription *s = arg;
     struct resp_conn *c = s->conn;
-    struct event_news_item item;
+    struct event_update item;
     while (!c->closing && unsent_push_bytes(c) < EVENT_BACKLOG_BYTES_MAX) {
-        enum event_news news = event_reader_take(s->reader, &item);
-        if (news == NEWS_FAILED && item.error->code != ERR_NOTFOUND) {
+        enum event_update_kind update = event_reader_next(s->reader, &item);
+        if (update == UPDATE_FAILED && item.error->code != ERR_NOTFOUND) {
             resp_conn_kill(c); /* A push message cannot carry an error. */
             return;
         }
-        if (news <= NEWS_LATER || news == NEWS_FAILED) {
+        if (update <= UPDATE_LATER || update == UPDATE_FAILED) {
             /* Keep the subscription even if the event does not exist, because it may be created
              * later. */
             return;
