@@ -12,3 +12,65 @@ markdown_extensions:
   - toc: {permalink: true}
   - pymdownx.highlight
   - pymdownx.superfences
+nav:
+  - Home:
+      - index.md
+      - tutorial.md
+      - troubleshooting.md
+  - Guides:
+      - Run a venue:
+          - guides/seating-plans.md
+          - guides/shop.md
+          - guides/box-office.md
+          - guides/going-online.md
+      - Write policies:
+          - guides/write-policy.md
+          - guides/prices.md
+          - guides/best-seats.md
+          - guides/waiting-list.md
+          - guides/policy-hooks.md
+          - guides/custom-commands.md
+          - guides/test-policy.md
+          - guides/deploy-policy.md
+      - Script and integrate:
+          - guides/command-line.md
+          - guides/console.md
+          - guides/scripts.md
+          - guides/http.md
+          - guides/redis-clients.md
+          - guides/webhooks.md
+          - guides/embed.md
+      - Operate a cluster:
+          - guides/install.md
+          - guides/configure.md
+          - guides/tls.md
+          - guides/members.md
+          - guides/monitor.md
+          - guides/backup.md
+          - guides/recover.md
+          - guides/upgrade.md
+  - Concepts:
+      - concepts/overview.md
+      - concepts/orders.md
+      - concepts/consistency.md
+      - concepts/glossary.md
+  - Reference:
+      - reference/commands.md
+      - reference/responses.md
+      - reference/errors.md
+      - reference/configuration.md
+      - reference/lua-api.md
+      - reference/script-api.md
+      - reference/http.md
+      - reference/resp.md
+      - reference/metrics.md
+      - reference/limits.md
+      - reference/performance.md
+  - Internals:
+      - internals/contributing.md
+      - internals/architecture.md
+      - internals/raft.md
+      - internals/sandbox.md
+      - internals/storage-formats.md
+      - internals/peer-protocol.md
+      - internals/testing.md

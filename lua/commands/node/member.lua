@@ -151,7 +151,7 @@ local function no_member(address)
     local names = {}
     for _, member in ipairs(node.members()) do names[#names + 1] = member.address end
     return nil, ("%s is not a member; the members are %s; nothing was changed"):format(address,
-        table.concat(names, ", ")), "NOTFOUND", "use an address as `nodes` shows it"
+        table.concat(names, ", ")), "NOTFOUND", "use one of the addresses that `nodes` lists"
 end
 
 -- ---- The commands --------------------------------------------------------------------------
