@@ -302,11 +302,13 @@ include(contrib/package/package.cmake)
 # Unit tests. Each tests/unit/MODULE/test_*.c links that module and the other sources in its folder.
 enable_testing()
 # Only ./dev proof runs these tests. Each takes over a minute, or half a minute of CPU time.
-set(SLOW_TESTS test_bootstrap test_store_size spec/functional/embed_build spec/functional/churn
-    spec/functional/quorum spec/functional/disk spec/functional/follow spec/functional/clients_table
-    spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/proxy
-    spec/page/large
-    spec/page/views spec/page/staff_views spec/functional/cut_off)
+set(SLOW_TESTS test_bootstrap test_store_size
+    spec/functional/churn spec/functional/clients_table spec/functional/command_reference
+    spec/functional/cut_off spec/functional/disk spec/functional/embed_build spec/functional/follow
+    spec/functional/http_openapi spec/functional/http_rolling spec/functional/new_cluster_indices
+    spec/functional/outgoing_faults spec/functional/quorum spec/functional/webhooks_failover
+    spec/functional/webhooks_manual
+    spec/page/embed spec/page/large spec/page/proxy spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)
   add_library(test_cases OBJECT tests/lib/case_filter.c)
