@@ -58,9 +58,9 @@ nav:
       - reference/commands.md
       - reference/responses.md
       - reference/errors.md
-      - reference/configuration.md
-      - reference/lua-api.md
-      - reference/script-api.md
+      - Configuration: reference/configuration.md
+      - Policy API: reference/lua-api.md
+      - Script API: reference/script-api.md
       - reference/http.md
       - reference/resp.md
       - reference/metrics.md
