@@ -15,6 +15,7 @@ local function load_command(source, name)
         for _, alias in ipairs(definition.aliases or {}) do by_name[alias] = by_name[alias] or definition end
     end
     local node = {
+        distance = source.codecs.distance,
         commands = function() return source.commands end,
         command = function(word) return by_name[word] end,
         may = function() return true end,

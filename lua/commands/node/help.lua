@@ -119,30 +119,11 @@ on, every, check, append, log.info, command
                      for node scripts: hooks, timers, checks, files, logging and new commands]],
 }
 
---- Returns the edit distance between two words, or 99 if their lengths differ by more than 3.
-local function distance(a, b)
-    if math.abs(#a - #b) > 3 then return 99 end
-    local before, row = nil, {}
-    for j = 0, #b do row[j] = j end
-    for i = 1, #a do
-        local next_row = { [0] = i }
-        for j = 1, #b do
-            local cost = a:byte(i) == b:byte(j) and 0 or 1
-            next_row[j] = math.min(row[j] + 1, next_row[j - 1] + 1, row[j - 1] + cost)
-            if before and j > 1 and a:byte(i) == b:byte(j - 1) and a:byte(i - 1) == b:byte(j) then
-                next_row[j] = math.min(next_row[j], before[j - 2] + 1)
-            end
-        end
-        before, row = row, next_row
-    end
-    return row[#b]
-end
-
 local function nearest(topic)
     local best, best_distance = nil, math.max(1, #topic // 3) + 1
     for _, definition in ipairs(node.commands()) do
         for _, name in ipairs { definition.name, definition.group or "", table.unpack(definition.aliases or {}) } do
-            local d = distance(topic, name)
+            local d = node.distance(topic, name)
             if d < best_distance then best, best_distance = name, d end
         end
     end

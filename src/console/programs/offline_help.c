@@ -16,6 +16,7 @@
 #include "console/programs/offline.h"
 #include "console/programs/venue/venue_programs.h"
 #include "policy/policy.h"
+#include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "script/script.h"
 
@@ -100,6 +101,8 @@ static void push_source(lua_State *L, const struct helper_call *c)
     lua_setfield(L, -2, "commands");
     lua_pushstring(L, c->usage);
     lua_setfield(L, -2, "usage");
+    lua_codecs_open(L);
+    lua_setfield(L, -2, "codecs");
     lua_newtable(L);
     push_file(L, "help", "commands/node/help");
     push_file(L, "complete", "commands/node/complete");

@@ -126,6 +126,7 @@ static const struct usage {
                  "majority of nodes\n" },
     { "check",
       "usher check DATADIR [-w table|json|lua|csv]   verify a stopped node's files (read-only)\n" },
+    { "tls", "usher tls ca [PROFILE]   print the certificate of the cluster's own authority\n" },
     { "version", "usher version\n" },
 };
 

@@ -5,6 +5,7 @@
 
 #include "cluster/core/feature.h"
 #include "policy/policy.h"
+#include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
 #include "script/library/library.h"
@@ -285,6 +286,10 @@ int script_push_node(lua_State *L)
         { NULL, NULL },
     };
     luaL_newlib(L, functions);
+    lua_codecs_open(L); /* `help` uses the edit distance to suggest a topic. */
+    lua_getfield(L, -1, "distance");
+    lua_setfield(L, -3, "distance");
+    lua_pop(L, 1);
     script_add_node_member(L);
     feed_open_lib(L);
     log_open_lib(L);
