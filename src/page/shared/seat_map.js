@@ -7,7 +7,7 @@ import { h } from "./dom.js";
 import { placeHouse } from "./map/house.js";
 import { createPicture } from "./map/paint.js";
 import { seatByKey } from "./map/steps.js";
-import { createView } from "./map/view.js";
+import { Viewport } from "./map/view.js";
 import { say } from "./text.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
@@ -34,198 +34,291 @@ const NUMBER_PX = 19; // The smallest seat that shows its number. The digits are
 const SMALL_HOUSE = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
 const ROWS_AT_ONCE = 12; // How many rows of a large map get their numbers and cells in one animation frame.
 
-/** @param {Options} options */
-export function createSeatMap(options) {
-    const house = placeHouse(options.layout);
-    const selected = new Set(options.selected), mine = new Set(options.mine);
-    /** @type {Map<string, string>} */
-    let taken = new Map(Object.entries(options.taken));
-    const byLabel = new Map(house.seats.map((seat) => [seat.label, seat]));
+/** Tracks which seats are taken, selected or held by the customer, and which rows must be redrawn as a result. */
+class SeatStates {
+    /** The indexes of the rows that changed since they were last drawn. @type {Set<number>} */
+    dirtyRows = new Set();
+
+    /** @param {Options} options @param {ReadonlyMap<string, HouseSeat>} seats All seats, by label. */
+    constructor(options, seats) {
+        this.options = options;
+        this.seats = seats;
+        this.taken = new Map(Object.entries(options.taken));
+        this.selected = new Set(options.selected);
+        this.mine = new Set(options.mine);
+    }
+
+    /** Returns the state in which a seat is drawn. The customer's own seats count as free. @param {HouseSeat} seat */
+    stateOf(seat) { return this.mine.has(seat.label) ? "free" : this.taken.get(seat.label) ?? "free"; }
+
+    /** Returns a copy of a seat with its current state, for the callbacks. @param {HouseSeat} seat @returns {MapSeat} */
+    withState(seat) {
+        return { ...seat, state: this.taken.get(seat.label) ?? "free", selected: this.selected.has(seat.label),
+            mine: this.mine.has(seat.label) };
+    }
+
+    /** @param {HouseSeat} seat */
+    canSelect(seat) {
+        return this.options.canSelect ? this.options.canSelect(this.withState(seat))
+            : this.selected.has(seat.label) || this.stateOf(seat) === "free";
+    }
+
+    /** @param {string} label */
+    #markDirty(label) {
+        const seat = this.seats.get(label);
+        if (seat) this.dirtyRows.add(seat.row.index);
+    }
+
+    /** Sets the states of some seats. @param {Record<string, string|undefined>} changes */
+    update(changes) {
+        for (const [label, state] of Object.entries(changes)) {
+            if (state && state !== "free") this.taken.set(label, state); else this.taken.delete(label);
+            this.#markDirty(label);
+        }
+    }
+
+    /** Sets the states of all seats. Seats that are not listed become free. @param {Record<string, string>} taken */
+    replace(taken) {
+        const before = this.taken;
+        this.taken = new Map(Object.entries(taken));
+        for (const [label, state] of this.taken) if (before.get(label) !== state) this.#markDirty(label);
+        for (const label of before.keys()) if (!this.taken.has(label)) this.#markDirty(label);
+    }
+
+    /** Replaces the set of selected seats, or the set of the customer's own seats.
+     * @param {"selected"|"mine"} set @param {Iterable<string>} labels */
+    assign(set, labels) {
+        const before = this[set], after = this[set] = new Set(labels);
+        for (const label of [...before, ...after]) if (before.has(label) !== after.has(label)) this.#markDirty(label);
+    }
+}
+
+/** Draws a venue with its seats in their current states.
+ * @param {import("./map/house.js").House} house @param {SeatStates} states @param {Options} options */
+function drawSeats(house, states, options) {
     const categories = [...new Set([...options.categories ?? [], ...house.seats.map((seat) => seat.category)])];
-    const colours = new Map(categories.map((name, i) => [name, i]));
-
-    /** @param {HouseSeat} seat */
-    const stateOf = (seat) => mine.has(seat.label) ? "free" : taken.get(seat.label) ?? "free";
-    /** @param {HouseSeat} seat @returns {MapSeat} */
-    const shown = (seat) => ({ ...seat, state: taken.get(seat.label) ?? "free", selected: selected.has(seat.label),
-        mine: mine.has(seat.label) });
-    /** @param {HouseSeat} seat */
-    const canSelect = (seat) => options.canSelect ? options.canSelect(shown(seat))
-        : selected.has(seat.label) || stateOf(seat) === "free";
-
-    const picture = createPicture(house, { stateOf, canSelect, isSelected: (seat) => selected.has(seat.label),
-        colourOf: (seat) => colours.get(seat.category) ?? 0, describe: (seat) => options.describe(shown(seat)) });
-    const hint = h("div", { class: "map-hint", "aria-hidden": "true", hidden: true });
-    const grid = h("div", { class: "map-frame", role: "grid", "aria-label": options.name ?? say("map"),
-        "aria-rowcount": house.rows.length, "aria-multiselectable": "true" });
-    grid.append(picture.element);
-    const button = (/** @type {string} */ sign, /** @type {string} */ name, /** @type {() => void} */ onclick) =>
-        h("button", { type: "button", tabindex: -1, "aria-label": name, title: name, onclick }, sign);
-    const element = h("div", { class: "seat-map" }, grid, hint, h("div", { class: "map-buttons" },
-        button("+", say("zoom-in"), () => view.zoom(1.6)), button("−", say("zoom-out"), () => view.zoom(1 / 1.6)),
-        button("⤢", say("zoom-all"), () => view.fit())));
-
-    // ---- What is seen has numbers and can be clicked --------------------------------------------
-    let current = house.seats.find((seat) => stateOf(seat) === "free") ?? house.seats[0];
-    let column = current?.x ?? 0;
-    let seen = { left: 0, top: 0, right: 0, bottom: 0 }, seatPx = 0, frame = 0;
-    /** @type {HouseSeat|undefined} the one under the mouse */
-    let hinted;
-    /** @type {Set<number>} */
-    const changed = new Set();
-
-    function work() {
-        frame = 0;
-        if (changed.size > 0) picture.repaint(changed);
-        if (hinted && changed.has(hinted.row.index)) hint.textContent = (options.hint ?? options.describe)(shown(hinted));
-        changed.clear();
-        const isSeen = (/** @type {typeof seen} */ box) => box.right > seen.left && box.left < seen.right
-            && box.bottom > seen.top && box.top < seen.bottom;
-        const small = house.seats.length <= SMALL_HOUSE;
-        const done = picture.equip((_, box) => seatPx >= NUMBER_PX && isSeen(box), (row, box) => small
-            || row === current?.row || (seatPx >= CLICK_PX * 0.7 && isSeen(box)), small ? 60 : ROWS_AT_ONCE);
-        if (current) picture.cellOf(current).setAttribute("tabindex", "0");
-        if (!done) plan();
-    }
-    function plan() { frame ||= requestAnimationFrame(work); }
-
-    const view = createView(grid, picture.element, house.box, house.seats.length > SMALL_HOUSE, (box, px) => {
-        [seen, seatPx] = [box, px];
-        element.classList.toggle("far", px < NUMBER_PX);
-        plan();
+    const colors = new Map(categories.map((name, i) => [name, i]));
+    return createPicture(house, {
+        stateOf: (seat) => states.stateOf(seat),
+        canSelect: (seat) => states.canSelect(seat),
+        isSelected: (seat) => states.selected.has(seat.label),
+        colourOf: (seat) => colors.get(seat.category) ?? 0,
+        describe: (seat) => options.describe(states.withState(seat)),
     });
+}
 
-    // ---- Hands ---------------------------------------------------------------------------------
-    /** @param {EventTarget|null} target @returns {HouseSeat|undefined} */
-    function seatAt(target) {
-        const cell = target instanceof Element ? target.closest(".cell") : null;
-        return cell ? house.rows[Number(cell.getAttribute("data-row"))].seats[Number(cell.getAttribute("data-at"))] : undefined;
+/** Returns the zoom buttons. They are not tab stops, because the map has keys for zooming. @param {Viewport} view */
+function zoomButtons(view) {
+    /** @param {string} symbol @param {string} name @param {() => void} onclick */
+    const button = (symbol, name, onclick) =>
+        h("button", { type: "button", tabindex: -1, "aria-label": name, title: name, onclick }, symbol);
+    return h("div", { class: "map-buttons" }, button("+", say("zoom-in"), () => view.zoom(1.6)),
+        button("−", say("zoom-out"), () => view.zoom(1 / 1.6)), button("⤢", say("zoom-all"), () => view.fit()));
+}
+
+/** Connects the drawing, the viewport and the seat states, and handles the user's input. */
+class SeatMap {
+    #options;
+    #house;
+    #states;
+    #picture;
+    #view;
+    #tooltip = h("div", { class: "map-hint", "aria-hidden": "true", hidden: true });
+    /** The seat under the mouse pointer. @type {HouseSeat|undefined} */
+    #hovered;
+    /** The seat that is the map's tab stop. It is undefined if the chart has only standing areas.
+     * @type {HouseSeat|undefined} */
+    #current;
+    /** The x coordinate that the Up and Down keys stay close to. */
+    #column = 0;
+    /** The visible area and the zoom level that the viewport last reported. */
+    #visible = { left: 0, top: 0, right: 0, bottom: 0 };
+    #seatPx = 0;
+    #animationFrame = 0;
+
+    /** @param {Options} options */
+    constructor(options) {
+        const house = this.#house = placeHouse(options.layout);
+        this.#options = options;
+        /** All seats, by label. @type {ReadonlyMap<string, HouseSeat>} */
+        this.seats = new Map(house.seats.map((seat) => [seat.label, seat]));
+        this.#states = new SeatStates(options, this.seats);
+        this.#picture = drawSeats(house, this.#states, options);
+        this.#current = house.seats.find((seat) => this.#states.stateOf(seat) === "free") ?? house.seats[0];
+        this.#column = this.#current?.x ?? 0;
+
+        const grid = h("div", { class: "map-frame", role: "grid", "aria-label": options.name ?? say("map"),
+            "aria-rowcount": house.rows.length, "aria-multiselectable": "true" }, this.#picture.element);
+        this.#view = new Viewport(grid, this.#picture.element, house.box, house.seats.length > SMALL_HOUSE, (box, px) => {
+            [this.#visible, this.#seatPx] = [box, px];
+            this.element.classList.toggle("far", px < NUMBER_PX);
+            this.#scheduleRender();
+        });
+        /** @type {HTMLElement} */
+        this.element = h("div", { class: "seat-map" }, grid, this.#tooltip, zoomButtons(this.#view));
+        grid.addEventListener("click", (event) => this.#handleClick(event));
+        grid.addEventListener("keydown", (event) => this.#handleKey(event));
+        grid.addEventListener("focusin", (event) => { // Screen readers move the focus without sending key events.
+            const seat = this.#seatOfCell(event.target);
+            if (seat && seat !== this.#current) this.#setTabStop(seat);
+        });
+        grid.addEventListener("pointerover", (event) => this.#showTooltip(event));
+        grid.addEventListener("pointerleave", () => { this.#tooltip.hidden = true; });
     }
-    /** @param {HouseSeat} seat */
-    function makeCurrent(seat) {
-        if (current) picture.cellOf(current).setAttribute("tabindex", "-1");
-        current = seat;
-        const cell = picture.cellOf(seat);
+
+    #scheduleRender() { this.#animationFrame ||= requestAnimationFrame(() => this.#render()); }
+
+    /** Redraws the rows that changed, and adds numbers and cells to the rows that are now visible and large enough. */
+    #render() {
+        const { dirtyRows } = this.#states, visible = this.#visible, seatPx = this.#seatPx;
+        this.#animationFrame = 0;
+        this.#picture.repaint(dirtyRows);
+        if (this.#hovered && dirtyRows.has(this.#hovered.row.index)) this.#setTooltipText(this.#hovered);
+        dirtyRows.clear();
+        const isVisible = (/** @type {typeof visible} */ box) => box.right > visible.left && box.left < visible.right
+            && box.bottom > visible.top && box.top < visible.bottom;
+        const small = this.#house.seats.length <= SMALL_HOUSE;
+        const done = this.#picture.updateDetails({
+            needsNumbers: (_, box) => seatPx >= NUMBER_PX && isVisible(box),
+            needsCells: (row, box) => small || row === this.#current?.row || (seatPx >= CLICK_PX * 0.7 && isVisible(box)),
+            limit: small ? 60 : ROWS_AT_ONCE,
+        });
+        if (this.#current) this.#picture.cellOf(this.#current).setAttribute("tabindex", "0");
+        if (!done) this.#scheduleRender();
+    }
+
+    /** Returns the seat whose cell is the target of an event. @param {EventTarget|null} target */
+    #seatOfCell(target) {
+        const cell = target instanceof Element ? target.closest(".cell") : null;
+        if (!cell) return undefined;
+        return this.#house.rows[Number(cell.getAttribute("data-row"))].seats[Number(cell.getAttribute("data-at"))];
+    }
+
+    /** Returns the point of the map that was clicked, in seat widths. @param {MouseEvent} event */
+    #pointOf(event) {
+        const box = this.#picture.element.getBoundingClientRect();
+        return { x: this.#house.box.left + (event.clientX - box.left) / this.#view.scale,
+            y: this.#house.box.top + (event.clientY - box.top) / this.#view.scale };
+    }
+
+    /** Makes a seat the map's only tab stop and returns its cell. @param {HouseSeat} seat */
+    #setTabStop(seat) {
+        if (this.#current) this.#picture.cellOf(this.#current).setAttribute("tabindex", "-1");
+        this.#current = seat;
+        const cell = this.#picture.cellOf(seat);
         cell.setAttribute("tabindex", "0");
         return cell;
     }
-    /** @param {MouseEvent} event the point in the house, in seat widths */
-    function placeOf(event) {
-        const box = picture.element.getBoundingClientRect();
-        return { x: house.box.left + (event.clientX - box.left) / view.seatPx(),
-            y: house.box.top + (event.clientY - box.top) / view.seatPx() };
+
+    /** Moves the keyboard focus to a seat and brings it into view. @param {HouseSeat} seat */
+    #focusSeat(seat) {
+        this.#setTabStop(seat).focus({ preventScroll: true });
+        this.#view.show([seat], NUMBER_PX + 3);
     }
-    /** The seat at a point of the house. @param {{ x: number, y: number }} point */
-    const nearest = ({ x, y }) => house.seats.find((seat) => Math.abs(seat.x - x) < 0.5 && Math.abs(seat.y - y) < 0.5);
-    grid.addEventListener("click", (event) => {
-        if (event.detail > 0 && view.wasDragged()) return;
-        // A quick hand is there before the cells are.
-        const seat = seatAt(event.target) ?? (event.detail > 0 ? nearest(placeOf(event)) : undefined);
-        // Without a pointer (a screen reader's click) there is nothing to aim at.
-        if (event.detail > 0 && seatPx < CLICK_PX && /** @type {PointerEvent} */ (event).pointerType !== "mouse") {
-            view.zoom(CLICK_PX * 1.6 / seatPx, placeOf(event));
+
+    /** Calls onSelect for a seat if the seat can be selected. @param {HouseSeat} seat */
+    #activate(seat) {
+        if (this.#states.canSelect(seat)) this.#options.onSelect(this.#states.withState(seat));
+    }
+
+    /** Selects the clicked seat or area, or zooms in if the seats are too small to hit. @param {MouseEvent} event */
+    #handleClick(event) {
+        const byPointer = event.detail > 0; // A click that a screen reader generates has no meaningful position.
+        if (byPointer && this.#view.dragged) return;
+        const point = this.#pointOf(event), { x, y } = point, seatPx = this.#seatPx;
+        // A fast click can arrive before the row has cells, so the seat is also looked up by position.
+        const seat = this.#seatOfCell(event.target)
+            ?? (byPointer ? this.#house.seats.find((one) => Math.abs(one.x - x) < 0.5 && Math.abs(one.y - y) < 0.5) : undefined);
+        if (byPointer && seatPx < CLICK_PX && /** @type {PointerEvent} */ (event).pointerType !== "mouse") {
+            this.#view.zoom(CLICK_PX * 1.6 / seatPx, point);
         } else if (seat) {
-            makeCurrent(seat);
-            if (canSelect(seat)) options.onSelect(shown(seat));
-        } else if (event.detail > 0 && seatPx < CLICK_PX * 0.7) {
-            view.zoom(CLICK_PX * 1.3 / seatPx, placeOf(event));
-        } else if (options.onArea) {
-            const { x, y } = placeOf(event);
-            const area = house.areas.find((one) => x > one.left && x < one.right && y > one.top && y < one.bottom);
-            if (area) options.onArea(area);
-        }
-    });
-    grid.addEventListener("keydown", (event) => {
-        if (!current || event.ctrlKey || event.altKey || event.metaKey) return;
-        if (event.key === "+" || event.key === "=") view.zoom(1.6);
-        else if (event.key === "-") view.zoom(1 / 1.6);
-        else if (event.key === "0") view.fit();
-        else if (event.key === "Enter" || event.key === " ") {
-            if (canSelect(current)) options.onSelect(shown(current));
+            this.#setTabStop(seat);
+            this.#activate(seat);
+        } else if (byPointer && seatPx < CLICK_PX * 0.7) {
+            this.#view.zoom(CLICK_PX * 1.3 / seatPx, point);
         } else {
-            const seat = seatByKey(house, current, event, column, (one) => stateOf(one) === "free");
+            const area = this.#house.areas.find((one) => x > one.left && x < one.right && y > one.top && y < one.bottom);
+            if (area) this.#options.onArea?.(area);
+        }
+    }
+
+    /** Handles the keys that zoom, select a seat or move the focus. @param {KeyboardEvent} event */
+    #handleKey(event) {
+        const current = this.#current, { key } = event;
+        if (!current || event.ctrlKey || event.altKey || event.metaKey) return;
+        if (key === "+" || key === "=") this.#view.zoom(1.6);
+        else if (key === "-") this.#view.zoom(1 / 1.6);
+        else if (key === "0") this.#view.fit();
+        else if (key === "Enter" || key === " ") this.#activate(current);
+        else {
+            const seat = seatByKey(this.#house, current, event, this.#column, (one) => this.#states.stateOf(one) === "free");
             if (!seat) return;
-            if (event.key !== "ArrowUp" && event.key !== "ArrowDown") column = seat.x;
-            makeCurrent(seat).focus({ preventScroll: true });
-            view.show([seat], NUMBER_PX + 3);
+            if (key !== "ArrowUp" && key !== "ArrowDown") this.#column = seat.x;
+            this.#focusSeat(seat);
         }
         event.preventDefault();
-    });
-    grid.addEventListener("focusin", (event) => { // a screen reader moves the focus by itself
-        const seat = seatAt(event.target);
-        if (seat && seat !== current) makeCurrent(seat);
-    });
-    grid.addEventListener("pointerover", (event) => {
-        const seat = event.pointerType === "mouse" && !event.buttons ? seatAt(event.target) : undefined;
-        hinted = seat;
-        hint.hidden = !seat;
-        if (!seat || !(event.target instanceof Element)) return;
-        const cell = event.target.getBoundingClientRect(), frameBox = element.getBoundingClientRect();
-        hint.textContent = (options.hint ?? options.describe)(shown(seat));
-        hint.style.left = `${Math.min(Math.max(cell.left + cell.width / 2 - frameBox.left, 130), frameBox.width - 130)}px`;
-        hint.style.top = `${cell.top - frameBox.top}px`;
-        hint.classList.toggle("below", cell.top - frameBox.top < 60);
-    });
-    grid.addEventListener("pointerleave", () => { hint.hidden = true; });
+    }
 
-    /** @param {string} label */
-    function touch(label) {
-        const seat = byLabel.get(label);
-        if (seat) changed.add(seat.row.index);
+    /** @param {HouseSeat} seat */
+    #setTooltipText(seat) {
+        this.#tooltip.textContent = (this.#options.hint ?? this.#options.describe)(this.#states.withState(seat));
     }
-    /** @param {Set<string>} set @param {Iterable<string>} labels */
-    function become(set, labels) {
-        const now = new Set(labels);
-        for (const label of [...set, ...now]) if (set.has(label) !== now.has(label)) touch(label);
-        set.clear();
-        for (const label of now) set.add(label);
+
+    /** Shows the tooltip at the seat under the mouse, or hides it if there is none. @param {PointerEvent} event */
+    #showTooltip(event) {
+        const tooltip = this.#tooltip;
+        const seat = event.pointerType === "mouse" && !event.buttons ? this.#seatOfCell(event.target) : undefined;
+        this.#hovered = seat;
+        tooltip.hidden = !seat;
+        if (!seat || !(event.target instanceof Element)) return;
+        const cell = event.target.getBoundingClientRect(), frame = this.element.getBoundingClientRect();
+        this.#setTooltipText(seat);
+        tooltip.style.left = `${Math.min(Math.max(cell.left + cell.width / 2 - frame.left, 130), frame.width - 130)}px`;
+        tooltip.style.top = `${cell.top - frame.top}px`;
+        tooltip.classList.toggle("below", cell.top - frame.top < 60);
     }
-    return {
-        element,
-        /** Writes below an area's name how it stands. @param {string} name @param {string} text */
-        noteArea: picture.noteArea,
-        /** The seats of the house, for looking up. */
-        seats: /** @type {ReadonlyMap<string, HouseSeat>} */ (byLabel),
-        /** Some seats have changed: their states, undefined or "free" for those that are free again.
-         * @param {Record<string, string|undefined>} changes */
-        update(changes) {
-            for (const [label, state] of Object.entries(changes)) {
-                if (state && state !== "free") taken.set(label, state); else taken.delete(label);
-                touch(label);
-            }
-            plan();
-        },
-        /** All states anew. @param {Record<string, string>} all */
-        replace(all) {
-            const before = taken;
-            taken = new Map(Object.entries(all));
-            for (const [label, state] of taken) if (before.get(label) !== state) touch(label);
-            for (const label of before.keys()) if (!taken.has(label)) touch(label);
-            plan();
-        },
-        /** These are selected, and no others. With `own`: they are the customer's, too.
-         * @param {Iterable<string>} labels @param {Iterable<string>} [own] */
-        select(labels, own) {
-            become(selected, labels);
-            if (own) become(mine, own);
-            plan();
-        },
-        /** Brings seats into view, without moving the keyboard's place. @param {string[]} labels */
-        show(labels) {
-            view.show(labels.flatMap((label) => byLabel.get(label) ?? []), NUMBER_PX + 3);
-        },
-        /** Puts the keyboard's place on a seat and shows it. @param {string} label */
-        focus(label) {
-            const seat = byLabel.get(label);
-            if (!seat) return;
-            column = seat.x;
-            makeCurrent(seat).focus({ preventScroll: true });
-            view.show([seat], NUMBER_PX + 3);
-        },
-        destroy() {
-            cancelAnimationFrame(frame);
-            view.destroy();
-            element.remove();
-        },
-    };
+
+    /** Sets the caption under a standing area's name. @param {string} name @param {string} text */
+    noteArea(name, text) { this.#picture.noteArea(name, text); }
+
+    /** Sets the states of some seats. A state of undefined or "free" makes a seat available.
+     * @param {Record<string, string|undefined>} changes */
+    update(changes) {
+        this.#states.update(changes);
+        this.#scheduleRender();
+    }
+
+    /** Sets the states of all seats. Seats that are not listed become available. @param {Record<string, string>} taken */
+    replace(taken) {
+        this.#states.replace(taken);
+        this.#scheduleRender();
+    }
+
+    /** Replaces the selection. If `own` is given, it also replaces the set of seats that the customer holds.
+     * @param {Iterable<string>} labels @param {Iterable<string>} [own] */
+    select(labels, own) {
+        this.#states.assign("selected", labels);
+        if (own) this.#states.assign("mine", own);
+        this.#scheduleRender();
+    }
+
+    /** Brings seats into view without moving the keyboard focus. @param {string[]} labels */
+    show(labels) { this.#view.show(labels.flatMap((label) => this.seats.get(label) ?? []), NUMBER_PX + 3); }
+
+    /** Moves the keyboard focus to a seat and brings it into view. @param {string} label */
+    focus(label) {
+        const seat = this.seats.get(label);
+        if (!seat) return;
+        this.#column = seat.x;
+        this.#focusSeat(seat);
+    }
+
+    destroy() {
+        cancelAnimationFrame(this.#animationFrame);
+        this.#view.destroy();
+        this.element.remove();
+    }
 }
+
+/** Creates a seat map. The caller adds its `element` to the page. @param {Options} options */
+export const createSeatMap = (options) => new SeatMap(options);

@@ -46,136 +46,149 @@ const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 
  * @typedef {{ row: Row, group: SVGGElement, box: Box, paths: Map<string, SVGPathElement>, numbers: SVGGElement|null,
  *   cells: SVGGElement|null }} DrawnRow */
 
-/** @param {House} house @param {Looks} looks */
+/** The groups that hold the seat numbers and the cells of all rows.
+ * @typedef {{ numbers: SVGGElement, cells: SVGGElement }} Layers */
+/** @typedef {(row: Row, box: Box) => boolean} RowFilter */
+
+/** Returns the path data for a row's seats and icons, keyed by the CSS classes of each path.
+ * @param {Row} row @param {Looks} looks @returns {Map<string, string>} */
+function pathDataOf(row, looks) {
+    const data = new Map();
+    /** @param {string} name @param {string} path */
+    const add = (name, path) => data.set(name, (data.get(name) ?? "") + path);
+    for (const seat of row.seats) {
+        const at = `M${short(seat.x * UNIT)} ${short(seat.y * UNIT)}`;
+        const state = looks.stateOf(seat), selected = looks.isSelected(seat);
+        const free = state === "free" || selected;
+        const name = selected ? "seat selected" : free ? `seat free c${looks.colourOf(seat) % COLOURS}` : `seat ${state}`;
+        add(name, at + shapeOf(selected ? 0.46 : free ? 0.42 : 0.25, seat.turn));
+        if (selected) add("sign selected", at + TICK);
+        else if (free && seat.accessible) add("sign", at + WHEELCHAIR);
+    }
+    return data;
+}
+
+/** Draws the seats of a row, reusing its existing path elements. @param {DrawnRow} drawn @param {Looks} looks */
+function paintSeats(drawn, looks) {
+    const data = pathDataOf(drawn.row, looks);
+    for (const [name, path] of drawn.paths) if (!data.has(name)) path.setAttribute("d", "");
+    for (const [name, commands] of data) {
+        let path = drawn.paths.get(name);
+        if (!path) {
+            path = svg("path", { class: name });
+            drawn.paths.set(name, path);
+            if (name.startsWith("sign")) drawn.group.append(path); else drawn.group.prepend(path);
+        }
+        path.setAttribute("d", commands);
+    }
+}
+
+/** Draws the numbers of a row's available seats, and the row's name at both ends. @param {Row} row @param {Looks} looks */
+function drawNumbers(row, looks) {
+    const group = svg("g");
+    for (const seat of row.seats) {
+        if (looks.stateOf(seat) !== "free" || looks.isSelected(seat) || seat.accessible) continue;
+        group.append(svg("text", { x: short(seat.x * UNIT), y: short(seat.y * UNIT + 0.4) }, seat.number));
+    }
+    const first = row.seats[0], last = row.seats.at(-1);
+    if (first && last && !first.table) {
+        const side = first.x <= last.x ? 1 : -1;
+        for (const [seat, offset] of /** @type {[Seat, number][]} */ ([[first, -side], [last, side]])) {
+            group.append(svg("text", { class: "row-name", x: short((seat.x + offset * Math.cos(seat.turn)) * UNIT),
+                y: short((seat.y + offset * Math.sin(seat.turn)) * UNIT + 0.4) }, row.name));
+        }
+    }
+    return group;
+}
+
+/** Sets the accessible name and state of a seat's cell. @param {Element} cell @param {Seat} seat @param {Looks} looks */
+function labelCell(cell, seat, looks) {
+    cell.setAttribute("aria-label", looks.describe(seat));
+    cell.setAttribute("aria-selected", String(looks.isSelected(seat)));
+    cell.setAttribute("aria-disabled", String(!looks.canSelect(seat)));
+}
+
+/** Returns an ARIA grid row with one focusable cell per seat. @param {Row} row @param {Looks} looks */
+function createCells(row, looks) {
+    const group = svg("g", { role: "row", "aria-label": say("row", { row: row.name }), "aria-rowindex": row.index + 1 });
+    row.seats.forEach((seat, at) => {
+        const cell = svg("rect", { class: "cell", role: "gridcell", tabindex: -1, "aria-colindex": at + 1,
+            "data-row": row.index, "data-at": at, x: short((seat.x - 0.5) * UNIT), y: short((seat.y - 0.5) * UNIT),
+            width: UNIT, height: UNIT, rx: 5 });
+        labelCell(cell, seat, looks);
+        group.append(cell);
+    });
+    return group;
+}
+
+/** Redraws a row's seats, and its numbers and cells if it has any. @param {DrawnRow} drawn @param {Looks} looks */
+function repaintRow(drawn, looks) {
+    paintSeats(drawn, looks);
+    if (drawn.numbers) {
+        const numbers = drawNumbers(drawn.row, looks);
+        drawn.numbers.replaceWith(numbers);
+        drawn.numbers = numbers;
+    }
+    const cells = drawn.cells?.children;
+    if (cells) drawn.row.seats.forEach((seat, at) => labelCell(cells[at], seat, looks));
+}
+
+/** Adds numbers and cells to the rows that need them, and removes them from the others. It adds them to at most `limit`
+ * rows, and returns false if more rows are waiting.
+ * @param {DrawnRow[]} rows @param {Layers} layers @param {Looks} looks
+ * @param {{ needsNumbers: RowFilter, needsCells: RowFilter, limit: number }} options */
+function updateDetails(rows, layers, looks, { needsNumbers, needsCells, limit }) {
+    let added = 0;
+    for (const drawn of rows) {
+        const numbers = needsNumbers(drawn.row, drawn.box), cells = needsCells(drawn.row, drawn.box);
+        if (!numbers && drawn.numbers) {
+            drawn.numbers.remove();
+            drawn.numbers = null;
+        }
+        if (!cells && drawn.cells) {
+            drawn.cells.remove();
+            drawn.cells = null;
+        }
+        if ((numbers && !drawn.numbers) || (cells && !drawn.cells)) {
+            if (added++ >= limit) return false;
+            if (numbers && !drawn.numbers) layers.numbers.append(drawn.numbers = drawNumbers(drawn.row, looks));
+            if (cells && !drawn.cells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, looks));
+        }
+    }
+    return true;
+}
+
+/** Draws a venue and returns the SVG element with methods that update it. @param {House} house @param {Looks} looks */
 export function createPicture(house, looks) {
     const { box } = house;
-    const rows = svg("g", { class: "rows", "aria-hidden": "true" });
-    const numbers = svg("g", { class: "numbers", "aria-hidden": "true" });
-    const cells = svg("g", { class: "cells" });
+    /** @type {DrawnRow[]} */
+    const rows = house.rows.map((row) => ({ row, group: svg("g"), box: rowBox(row), paths: new Map(), numbers: null,
+        cells: null }));
+    const layers = { numbers: svg("g", { class: "numbers", "aria-hidden": "true" }), cells: svg("g", { class: "cells" }) };
     const notes = house.areas.map((area) => svg("text", { class: "area-note", x: (area.left + area.right) / 2 * UNIT,
         y: ((area.top + area.bottom) / 2 + 0.9) * UNIT }));
-    const around = svg("g", { class: "around", "aria-hidden": "true" }, surroundings(house),
+    const background = svg("g", { class: "around", "aria-hidden": "true" }, surroundings(house),
         house.areas.map((area) => areaOf(area, looks.colourOf(area) % COLOURS)), notes);
-    const element = svg("svg", { viewBox: [box.left, box.top, box.right - box.left, box.bottom - box.top]
-        .map((n) => n * UNIT).join(" "), role: "presentation" }, around, rows, numbers, cells);
-
-    /** @type {DrawnRow[]} */
-    const drawn = house.rows.map((row) => {
-        const group = svg("g");
-        rows.append(group);
-        return { row, group, box: rowBox(row), paths: new Map(), numbers: null, cells: null };
-    });
-
-    /** @param {DrawnRow} one */
-    function paintSeats(one) {
-        /** @type {Map<string, string>} */
-        const lines = new Map();
-        /** @param {string} name @param {string} path */
-        const add = (name, path) => lines.set(name, (lines.get(name) ?? "") + path);
-        for (const seat of one.row.seats) {
-            const at = `M${short(seat.x * UNIT)} ${short(seat.y * UNIT)}`;
-            const state = looks.stateOf(seat), selected = looks.isSelected(seat);
-            const free = state === "free" || selected;
-            const name = selected ? "seat selected" : free ? `seat free c${looks.colourOf(seat) % COLOURS}` : `seat ${state}`;
-            add(name, at + shapeOf(selected ? 0.46 : free ? 0.42 : 0.25, seat.turn));
-            if (selected) add("sign selected", at + TICK);
-            else if (free && seat.accessible) add("sign", at + WHEELCHAIR);
-        }
-        for (const [name, path] of one.paths) if (!lines.has(name)) path.setAttribute("d", "");
-        for (const [name, line] of lines) {
-            let path = one.paths.get(name);
-            if (!path) {
-                path = svg("path", { class: name });
-                one.paths.set(name, path);
-                if (name.startsWith("sign")) one.group.append(path); else one.group.prepend(path);
-            }
-            path.setAttribute("d", line);
-        }
-    }
-    /** @param {Row} row */
-    function numbersOf(row) {
-        const group = svg("g");
-        for (const seat of row.seats) {
-            if (looks.stateOf(seat) !== "free" || looks.isSelected(seat) || seat.accessible) continue;
-            group.append(svg("text", { x: short(seat.x * UNIT), y: short(seat.y * UNIT + 0.4) }, seat.number));
-        }
-        const first = row.seats[0], last = row.seats.at(-1);
-        if (first && last && !first.table) {
-            const side = first.x <= last.x ? 1 : -1;
-            for (const [seat, to] of /** @type {[Seat, number][]} */ ([[first, -side], [last, side]])) {
-                group.append(svg("text", { class: "row-name", x: short((seat.x + to * Math.cos(seat.turn)) * UNIT),
-                    y: short((seat.y + to * Math.sin(seat.turn)) * UNIT + 0.4) }, row.name));
-            }
-        }
-        return group;
-    }
-    /** @param {Row} row */
-    function cellsOf(row) {
-        const group = svg("g", { role: "row", "aria-label": say("row", { row: row.name }), "aria-rowindex": row.index + 1 });
-        row.seats.forEach((seat, at) => {
-            const cell = svg("rect", { class: "cell", role: "gridcell", tabindex: -1, "aria-colindex": at + 1,
-                "data-row": row.index, "data-at": at, x: short((seat.x - 0.5) * UNIT), y: short((seat.y - 0.5) * UNIT),
-                width: UNIT, height: UNIT, rx: 5 });
-            nameCell(cell, seat);
-            group.append(cell);
-        });
-        return group;
-    }
-    /** @param {Element} cell @param {Seat} seat */
-    function nameCell(cell, seat) {
-        cell.setAttribute("aria-label", looks.describe(seat));
-        cell.setAttribute("aria-selected", String(looks.isSelected(seat)));
-        cell.setAttribute("aria-disabled", String(!looks.canSelect(seat)));
-    }
-    drawn.forEach(paintSeats);
+    const viewBox = [box.left, box.top, box.right - box.left, box.bottom - box.top].map((n) => n * UNIT).join(" ");
+    const element = svg("svg", { viewBox, role: "presentation" }, background,
+        svg("g", { class: "rows", "aria-hidden": "true" }, rows.map((drawn) => drawn.group)), layers.numbers, layers.cells);
+    for (const drawn of rows) paintSeats(drawn, looks);
 
     return {
-        element, rowsCount: drawn.length,
-        /** Draws the seats of some rows again. @param {Iterable<number>} changed */
-        repaint(changed) {
-            for (const index of changed) {
-                const one = drawn[index];
-                paintSeats(one);
-                if (one.numbers) {
-                    const now = numbersOf(one.row);
-                    one.numbers.replaceWith(now);
-                    one.numbers = now;
-                }
-                const named = one.cells?.children;
-                if (named) one.row.seats.forEach((seat, at) => nameCell(named[at], seat));
-            }
+        element,
+        /** Redraws the rows with the given indexes. @param {Iterable<number>} indexes */
+        repaint(indexes) {
+            for (const index of indexes) repaintRow(rows[index], looks);
         },
-        /** Has numbers and cells for these rows and for no others, at most `most` rows more than before.
-         * @param {(row: Row, box: Box) => boolean} wantsNumbers @param {(row: Row, box: Box) => boolean} wantsCells
-         * @param {number} most @returns {boolean} whether all that is wanted is there */
-        equip(wantsNumbers, wantsCells, most) {
-            let made = 0;
-            for (const one of drawn) {
-                const number = wantsNumbers(one.row, one.box), cell = wantsCells(one.row, one.box);
-                if (!number && one.numbers) {
-                    one.numbers.remove();
-                    one.numbers = null;
-                }
-                if (!cell && one.cells) {
-                    one.cells.remove();
-                    one.cells = null;
-                }
-                if ((number && !one.numbers) || (cell && !one.cells)) {
-                    if (made++ >= most) return false;
-                    if (number && !one.numbers) numbers.append(one.numbers = numbersOf(one.row));
-                    if (cell && !one.cells) insertRow(cells, one.cells = cellsOf(one.row));
-                }
-            }
-            return true;
-        },
-        /** The cell of a seat, made if need be. @param {Seat} seat @returns {SVGRectElement} */
+        /** @param {Parameters<typeof updateDetails>[3]} options */
+        updateDetails: (options) => updateDetails(rows, layers, looks, options),
+        /** Returns a seat's cell, and creates the cells of its row if necessary. @param {Seat} seat */
         cellOf(seat) {
-            const one = drawn[seat.row.index];
-            const row = one.cells ?? cellsOf(one.row);
-            if (!one.cells) insertRow(cells, one.cells = row);
-            return /** @type {SVGRectElement} */ (row.children[seat.row.seats.indexOf(seat)]);
+            const drawn = rows[seat.row.index];
+            if (!drawn.cells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, looks));
+            return /** @type {SVGRectElement} */ (drawn.cells.children[seat.row.seats.indexOf(seat)]);
         },
-        /** Writes below an area's name how it stands. @param {string} name @param {string} text */
+        /** Sets the caption under a standing area's name. @param {string} name @param {string} text */
         noteArea(name, text) {
             const at = house.areas.findIndex((area) => area.area === name);
             if (at >= 0) notes[at].textContent = text;

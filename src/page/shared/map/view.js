@@ -1,199 +1,248 @@
-/* What of the house is seen: pan and zoom by pointers, wheel and buttons. A gesture only moves a picture that is
- * drawn already (one transform, no layout is read); once it rests the picture is drawn anew at its size. */
+/* Pans and zooms the seat map with pointers, the wheel and buttons. During a gesture, only the CSS transform of the
+ * rendered SVG changes, so the browser does no layout. When the gesture ends, the SVG is rendered again at its new size. */
 import { boxOf } from "./house.js";
 
 /** @typedef {import("./house.js").Box} Box */
+/** @typedef {{ x: number, y: number }} Point */
 
 const SEAT_PX_MAX = 56;
-const BUTTONS_PX = 60;
-const DRAG_PX = 6; // less is a click with a trembling hand
-const REST_MS = 140;
-const TOLD_MS = 90; // how often a gesture under way tells what is seen
+const BUTTONS_PX = 60; // The width that a wide frame keeps clear on each side for the zoom buttons.
+const DRAG_PX = 6; // A smaller movement counts as a click.
+const REDRAW_DELAY_MS = 140;
+const REPORT_INTERVAL_MS = 90; // How often the visible area is reported during a gesture.
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-const calm = matchMedia("(prefers-reduced-motion: reduce)");
+/** Limits an offset along one axis so that the content covers the frame. Content that fits into the frame is centered.
+ * @param {number} offset @param {number} contentPx @param {number} framePx */
+function clampOffset(offset, contentPx, framePx) {
+    return contentPx <= framePx ? (framePx - contentPx) / 2 : Math.min(0, Math.max(framePx - contentPx, offset));
+}
 
-/** @param {HTMLElement} frame what is seen through @param {SVGSVGElement} picture
- * @param {Box} house in seat widths
- * @param {boolean} large a picture of thousands of texts: Chromium takes some 400 ms to make it a layer of its own, which
- *   `will-change` and transitions ask for; drawn anew it moves at once
- * @param {(seen: Box, seatPx: number) => void} onSeen after a gesture, and now and then during one */
-export function createView(frame, picture, house, large, onSeen) {
-    const width = house.right - house.left, height = house.bottom - house.top;
-    let wide = 0, high = 0; // the frame, in px
-    let scale = 0, x = 0, y = 0, drawn = 0; // px for a seat; where the house's corner is; the scale it was drawn at
-    let left = 0, top = 0; // the frame in the window, read when a gesture begins
-    let least = 1, told = 0;
-    /** @type {ReturnType<typeof setTimeout>|undefined} */
-    let rest;
+/** The position and the zoom level of the map within its frame. */
+export class Viewport {
+    /** The position of the map's top left corner in the frame, in px. */
+    x = 0;
+    y = 0;
+    /** The zoom level, in px per seat width. */
+    scale = 0;
+    /** Whether the latest pointer gesture was a drag. The click event that ends a drag must be ignored. */
+    dragged = false;
+    /** When a gesture last reported the visible area, by performance.now(). */
+    reportedAt = 0;
+    /** The position of the frame in the window. It is measured only when a gesture starts, because that forces a layout. */
+    origin = { x: 0, y: 0 };
+    #frameWidth = 0;
+    #frameHeight = 0;
+    #minScale = 1;
+    #renderedScale = 0;
+    #redrawTimer = 0;
+    #observer = new ResizeObserver(([entry]) => this.#resize(entry.contentRect));
 
-    // Beside a wide house the buttons have room.
-    const fitting = () => Math.min((wide > 640 ? wide - 2 * BUTTONS_PX : wide) / width, high / height, SEAT_PX_MAX * 0.8);
-    const seen = () => ({ left: house.left - x / scale, top: house.top - y / scale,
-        right: house.left + (wide - x) / scale, bottom: house.top + (high - y) / scale });
+    /** @param {HTMLElement} frame The element that clips the map. @param {SVGSVGElement} picture
+     * @param {Box} bounds The bounds of the map, in seat widths.
+     * @param {boolean} large Disables transitions. They need a compositor layer, and Chromium takes about 400 ms to create
+     *   one for an SVG with thousands of text elements.
+     * @param {(visible: Box, seatPx: number) => void} onChange Called after a gesture, and at intervals during one. */
+    constructor(frame, picture, bounds, large, onChange) {
+        this.frame = frame;
+        this.picture = picture;
+        this.bounds = bounds;
+        this.large = large;
+        this.onChange = onChange;
+        this.width = bounds.right - bounds.left;
+        this.height = bounds.bottom - bounds.top;
+        this.#observer.observe(frame);
+        listenToPointers(this);
+        frame.addEventListener("wheel", (event) => handleWheel(this, event), { passive: false });
+    }
 
-    /** @param {number} at @param {number} size @param {number} room */
-    const within = (at, size, room) => size <= room ? (room - size) / 2 : Math.min(0, Math.max(room - size, at));
+    /** Returns the part of the map that is visible, in seat widths. @returns {Box} */
+    #visibleBox() {
+        const { bounds, x, y, scale } = this;
+        return { left: bounds.left - x / scale, top: bounds.top - y / scale,
+            right: bounds.left + (this.#frameWidth - x) / scale, bottom: bounds.top + (this.#frameHeight - y) / scale };
+    }
 
-    function move() {
-        x = within(x, width * scale, wide);
-        y = within(y, height * scale, high);
-        picture.style.transform = `translate(${x}px, ${y}px) scale(${scale / drawn})`;
-        clearTimeout(rest);
-        rest = setTimeout(draw, REST_MS);
+    /** Adapts to a new frame size and keeps the same point in the center. A fully zoomed-out map stays that way.
+     * @param {DOMRectReadOnly} size */
+    #resize({ width, height }) {
+        const zoomedOut = !this.#renderedScale || this.scale <= this.#minScale * 1.01;
+        const center = this.#renderedScale
+            ? { x: (this.#frameWidth / 2 - this.x) / this.scale, y: (this.#frameHeight / 2 - this.y) / this.scale } : null;
+        [this.#frameWidth, this.#frameHeight] = [width, height];
+        if (!width || !height) return;
+        const usableWidth = width > 640 ? width - 2 * BUTTONS_PX : width;
+        this.#minScale = Math.min(usableWidth / this.width, height / this.height, SEAT_PX_MAX * 0.8);
+        this.scale = zoomedOut ? this.#minScale : Math.max(this.scale, this.#minScale);
+        if (center) [this.x, this.y] = [width / 2 - center.x * this.scale, height / 2 - center.y * this.scale];
+        this.clamp();
+        this.redraw();
+    }
+
+    /** Measures the position of the frame in the window. */
+    measureOrigin() {
+        const box = this.frame.getBoundingClientRect();
+        this.origin = { x: box.left, y: box.top };
+    }
+
+    /** Keeps the map from being panned out of the frame. */
+    clamp() {
+        this.x = clampOffset(this.x, this.width * this.scale, this.#frameWidth);
+        this.y = clampOffset(this.y, this.height * this.scale, this.#frameHeight);
+    }
+
+    /** Changes the scale and keeps one point of the frame fixed. Call applyTransform() to show the result.
+     * @param {number} factor @param {number} x In px from the frame's left edge. @param {number} y */
+    scaleAround(factor, x, y) {
+        const next = Math.min(Math.max(this.scale * factor, this.#minScale), Math.max(SEAT_PX_MAX, this.#minScale));
+        this.x = x - (x - this.x) * (next / this.scale);
+        this.y = y - (y - this.y) * (next / this.scale);
+        this.scale = next;
+    }
+
+    /** Shows the current position and scale with a CSS transform, and schedules a redraw.
+     * @param {number} [redrawDelayMs] */
+    applyTransform(redrawDelayMs = REDRAW_DELAY_MS) {
+        this.clamp();
+        this.picture.style.transform = `translate(${this.x}px, ${this.y}px) scale(${this.scale / this.#renderedScale})`;
+        clearTimeout(this.#redrawTimer);
+        this.#redrawTimer = setTimeout(() => this.redraw(), redrawDelayMs);
         const now = performance.now();
-        if (now - told > TOLD_MS) {
-            told = now;
-            onSeen(seen(), scale);
+        if (now - this.reportedAt > REPORT_INTERVAL_MS) {
+            this.reportedAt = now;
+            this.onChange(this.#visibleBox(), this.scale);
         }
     }
-    function draw() {
-        clearTimeout(rest);
-        if (!wide || !high) return;
-        if (drawn !== scale) {
-            drawn = scale;
-            picture.setAttribute("width", String(width * scale));
-            picture.setAttribute("height", String(height * scale));
+
+    /** Renders the SVG at the current scale, which makes it sharp again after a zoom. */
+    redraw() {
+        const { picture, scale } = this;
+        clearTimeout(this.#redrawTimer);
+        if (!this.#frameWidth || !this.#frameHeight) return;
+        if (this.#renderedScale !== scale) {
+            this.#renderedScale = scale;
+            picture.setAttribute("width", String(this.width * scale));
+            picture.setAttribute("height", String(this.height * scale));
         }
         picture.style.transition = "";
-        picture.style.transform = `translate(${x}px, ${y}px)`;
-        // While nothing can be panned up or down a finger scrolls the page.
-        frame.style.touchAction = height * scale > high + 1 ? "none" : "pan-y";
-        onSeen(seen(), scale);
-    }
-    /** @param {number} factor @param {number} atX in the frame @param {number} atY */
-    function zoomAt(factor, atX, atY) {
-        const next = Math.min(Math.max(scale * factor, least), Math.max(SEAT_PX_MAX, least));
-        x = atX - (atX - x) * (next / scale);
-        y = atY - (atY - y) * (next / scale);
-        scale = next;
-    }
-    function glide() {
-        const still = large || calm.matches;
-        if (!still) picture.style.transition = "transform 220ms cubic-bezier(.2,.7,.2,1)";
-        move();
-        clearTimeout(rest);
-        rest = setTimeout(draw, still ? 0 : 230);
+        picture.style.transform = `translate(${this.x}px, ${this.y}px)`;
+        // While the map fits vertically, a vertical swipe scrolls the page instead.
+        this.frame.style.touchAction = this.height * scale > this.#frameHeight + 1 ? "none" : "pan-y";
+        this.onChange(this.#visibleBox(), scale);
     }
 
-    const size = new ResizeObserver(([entry]) => {
-        const whole = !drawn || scale <= least * 1.01;
-        const box = entry.contentRect;
-        const centre = drawn ? { x: (wide / 2 - x) / scale, y: (high / 2 - y) / scale } : null;
-        [wide, high] = [box.width, box.height];
-        if (!wide || !high) return;
-        least = fitting();
-        if (whole) scale = least;
-        scale = Math.max(scale, least);
-        if (centre) [x, y] = [wide / 2 - centre.x * scale, high / 2 - centre.y * scale];
-        x = within(x, width * scale, wide);
-        y = within(y, height * scale, high);
-        draw();
-    });
-    size.observe(frame);
+    /** Moves to the current position and scale, with a transition unless transitions are disabled. */
+    #animate() {
+        const instant = this.large || reducedMotion.matches;
+        if (!instant) this.picture.style.transition = "transform 220ms cubic-bezier(.2,.7,.2,1)";
+        this.applyTransform(instant ? 0 : 230);
+    }
 
-    // ---- Pointers -----------------------------------------------------------------------------
-    /** @type {Map<number, { x: number, y: number }>} */
+    /** Zooms around a point of the map, or around the center of the frame.
+     * @param {number} factor @param {Point} [at] In seat widths. */
+    zoom(factor, at) {
+        this.scaleAround(factor, at ? (at.x - this.bounds.left) * this.scale + this.x : this.#frameWidth / 2,
+            at ? (at.y - this.bounds.top) * this.scale + this.y : this.#frameHeight / 2);
+        this.#animate();
+    }
+
+    /** Zooms out until the whole map is visible. */
+    fit() {
+        this.scale = this.#minScale;
+        this.#animate();
+    }
+
+    /** Brings points into view. It zooms in to at least `seatPx` per seat if they all still fit at that scale.
+     * @param {Point[]} points In seat widths. @param {number} seatPx */
+    show(points, seatPx) {
+        if (!this.#frameWidth || !this.#frameHeight || points.length === 0) return;
+        const box = boxOf(points, 1.2), visible = this.#visibleBox();
+        const maxScale = Math.min(this.#frameWidth / (box.right - box.left), this.#frameHeight / (box.bottom - box.top));
+        const scale = Math.max(Math.min(maxScale, Math.max(this.scale, seatPx)), this.#minScale);
+        if (scale === this.scale && box.left >= visible.left && box.right <= visible.right && box.top >= visible.top
+            && box.bottom <= visible.bottom) return;
+        this.scale = scale;
+        this.x = this.#frameWidth / 2 - ((box.left + box.right) / 2 - this.bounds.left) * scale;
+        this.y = this.#frameHeight / 2 - ((box.top + box.bottom) / 2 - this.bounds.top) * scale;
+        this.#animate();
+    }
+
+    destroy() {
+        this.#observer.disconnect();
+        clearTimeout(this.#redrawTimer);
+    }
+}
+
+/** @param {Point} a @param {Point} b */
+const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
+
+/** Applies the movement of one pointer. On its own it pans, and together with a second pointer it also zooms.
+ * @param {Viewport} view @param {Point} from @param {Point} to @param {Point} [other] The second pointer of a pinch. */
+function applyDrag(view, from, to, other) {
+    if (other) {
+        view.scaleAround(distance(to, other) / Math.max(distance(from, other), 1),
+            (to.x + other.x) / 2 - view.origin.x, (to.y + other.y) / 2 - view.origin.y);
+    }
+    const share = other ? 0.5 : 1; // The midpoint of a pinch moves half as far as one finger.
+    view.x += (to.x - from.x) * share;
+    view.y += (to.y - from.y) * share;
+    view.applyTransform();
+}
+
+/** Tracks the pointers that are down on the frame, and turns their movements into drags and pinches.
+ * @param {Viewport} view */
+function listenToPointers(view) {
+    const { frame } = view;
+    /** @type {Map<number, Point>} */
     const pointers = new Map();
-    let dragged = false, from = { x: 0, y: 0 };
+    let start = { x: 0, y: 0 };
 
-    function locate() {
-        const box = frame.getBoundingClientRect();
-        [left, top] = [box.left, box.top];
-    }
-    /** @param {PointerEvent} event */
-    function down(event) {
+    frame.addEventListener("pointerdown", (event) => {
         if (event.button !== 0) return;
+        const point = { x: event.clientX, y: event.clientY };
         if (pointers.size === 0) {
-            locate();
-            dragged = false;
-            from = { x: event.clientX, y: event.clientY };
+            view.measureOrigin();
+            view.dragged = false;
+            start = point;
         }
-        pointers.set(event.pointerId, { x: event.clientX, y: event.clientY });
-    }
-    /** @param {PointerEvent} event */
-    function drag(event) {
-        const before = pointers.get(event.pointerId);
-        if (!before) return;
-        const now = { x: event.clientX, y: event.clientY };
-        if (!dragged && pointers.size === 1 && Math.hypot(now.x - from.x, now.y - from.y) < DRAG_PX) return;
-        if (!dragged) {
-            dragged = true;
-            picture.style.transition = "";
+        pointers.set(event.pointerId, point);
+    });
+    frame.addEventListener("pointermove", (event) => {
+        const from = pointers.get(event.pointerId), to = { x: event.clientX, y: event.clientY };
+        if (!from || (!view.dragged && pointers.size === 1 && distance(to, start) < DRAG_PX)) return;
+        if (!view.dragged) {
+            view.dragged = true;
+            view.picture.style.transition = "";
             for (const id of pointers.keys()) frame.setPointerCapture(id);
         }
-        const other = [...pointers].find(([id]) => id !== event.pointerId)?.[1];
-        if (other) {
-            const was = Math.hypot(before.x - other.x, before.y - other.y);
-            const is = Math.hypot(now.x - other.x, now.y - other.y);
-            zoomAt(is / Math.max(was, 1), (now.x + other.x) / 2 - left, (now.y + other.y) / 2 - top);
-            x += (now.x - before.x) / 2;
-            y += (now.y - before.y) / 2;
-        } else {
-            x += now.x - before.x;
-            y += now.y - before.y;
-        }
-        pointers.set(event.pointerId, now);
-        move();
-    }
+        pointers.set(event.pointerId, to);
+        applyDrag(view, from, to, [...pointers].find(([id]) => id !== event.pointerId)?.[1]);
+    });
     /** @param {PointerEvent} event */
-    function up(event) {
-        if (pointers.delete(event.pointerId) && pointers.size === 0 && dragged) draw();
+    function release(event) {
+        if (pointers.delete(event.pointerId) && pointers.size === 0 && view.dragged) view.redraw();
     }
-    /** @param {WheelEvent} event */
-    function wheel(event) {
-        if (performance.now() - told > 400) locate();
-        // A touchpad's two fingers pan; a mouse's wheel, and fingers that spread, zoom.
-        const pans = !event.ctrlKey && event.deltaMode === 0 && (event.deltaX !== 0 || Math.abs(event.deltaY) < 40);
-        const before = { x, y, scale };
-        if (pans) {
-            x = within(x - event.deltaX, width * scale, wide);
-            y = within(y - event.deltaY, height * scale, high);
-        } else {
-            const delta = event.deltaMode === 0 ? event.deltaY : event.deltaY * 33;
-            zoomAt(Math.exp(-delta * (event.ctrlKey ? 0.01 : 0.0022)), event.clientX - left, event.clientY - top);
-        }
-        if (x === before.x && y === before.y && scale === before.scale) return; // at its end the page scrolls on
-        event.preventDefault();
-        picture.style.transition = "";
-        move();
-    }
-    frame.addEventListener("pointerdown", down);
-    frame.addEventListener("pointermove", drag);
-    frame.addEventListener("pointerup", up);
-    frame.addEventListener("pointercancel", up);
-    frame.addEventListener("wheel", wheel, { passive: false });
+    frame.addEventListener("pointerup", release);
+    frame.addEventListener("pointercancel", release);
+}
 
-    return {
-        /** Was the click that comes now the end of a gesture? */
-        wasDragged: () => dragged,
-        seatPx: () => scale,
-        /** @param {number} factor about the middle, or a point in seat widths @param {{ x: number, y: number }} [at] */
-        zoom(factor, at) {
-            zoomAt(factor, at ? (at.x - house.left) * scale + x : wide / 2, at ? (at.y - house.top) * scale + y : high / 2);
-            glide();
-        },
-        fit() {
-            scale = least;
-            glide();
-        },
-        /** Brings these into view, legible: as near as `seatPx` at least.
-         * @param {{ x: number, y: number }[]} places @param {number} seatPx */
-        show(places, seatPx) {
-            if (!wide || !high || places.length === 0) return;
-            const box = boxOf(places, 1.2);
-            const closest = Math.min(wide / (box.right - box.left), high / (box.bottom - box.top));
-            const next = Math.max(Math.min(closest, Math.max(scale, seatPx)), least);
-            const at = seen();
-            if (next === scale && box.left >= at.left && box.right <= at.right && box.top >= at.top
-                && box.bottom <= at.bottom) return;
-            scale = next;
-            x = wide / 2 - ((box.left + box.right) / 2 - house.left) * scale;
-            y = high / 2 - ((box.top + box.bottom) / 2 - house.top) * scale;
-            glide();
-        },
-        destroy() {
-            size.disconnect();
-            clearTimeout(rest);
-        },
-    };
+/** Pans for a two-finger swipe on a touchpad, and zooms for a mouse wheel or a touchpad pinch (which sets ctrlKey).
+ * @param {Viewport} view @param {WheelEvent} event */
+function handleWheel(view, event) {
+    if (performance.now() - view.reportedAt > 400) view.measureOrigin();
+    const isSwipe = !event.ctrlKey && event.deltaMode === 0 && (event.deltaX !== 0 || Math.abs(event.deltaY) < 40);
+    const { x, y, scale } = view;
+    if (isSwipe) {
+        view.x -= event.deltaX;
+        view.y -= event.deltaY;
+        view.clamp();
+    } else {
+        const delta = event.deltaMode === 0 ? event.deltaY : event.deltaY * 33;
+        view.scaleAround(Math.exp(-delta * (event.ctrlKey ? 0.01 : 0.0022)),
+            event.clientX - view.origin.x, event.clientY - view.origin.y);
+    }
+    if (view.x === x && view.y === y && view.scale === scale) return; // The map cannot move further, so the page scrolls.
+    event.preventDefault();
+    view.picture.style.transition = "";
+    view.applyTransform();
 }

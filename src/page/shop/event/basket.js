@@ -21,107 +21,121 @@ export function placeOf(word) {
 /** Returns whether an order is a hold that has not expired yet. @param {Order} order */
 export const isHeld = (order) => order.status === "held" && (order.expires_at ?? 0) > serverTime();
 
-/** @param {string} event its id
- * @param {{ changed(): void, refused(problem: Problem, wanted: Place[]): void, ended(places: Place[]): void }} on */
-export function createBasket(event, on) {
-    /** @type {Order|null} */
-    let order = null;
-    /** @type {Place[]} */
-    let wanted = [];
-    let working = false;
-    let answered = Promise.resolve();
+/** @typedef {object} Callbacks
+ * @property {() => void} changed Called when the selection, the order or isPending() changes.
+ * @property {(problem: Problem) => void} rejected Called when the node rejects a selection.
+ * @property {(places: Place[]) => void} expired Called with the lost places when the hold expires. */
 
-    /** @param {Order|null} one @returns {Place[]} */
-    const placesOf = (one) => one?.seats.filter((place) => place.event === event)
-        .map(({ seat, type, count }) => ({ seat, ...type && { type }, ...count && { count } })) ?? [];
+export class Basket {
+    /** The order that the node currently holds for the buyer. @type {Order|null} */
+    #order = null;
+    /** The buyer's latest selection, which may be ahead of the order. @type {Place[]} */
+    #selection = [];
+    #pending = false;
+    #synced = Promise.resolve();
+    #event;
+    #on;
 
-    /** @param {Order|null} next */
-    function take(next) {
-        order = next && isHeld(next) ? next : null;
-        wanted = placesOf(order);
-        on.changed();
+    /** @param {string} event The event's ID. @param {Callbacks} on */
+    constructor(event, on) {
+        this.#event = event;
+        this.#on = on;
     }
-    /** @param {Place[]} places @returns {Promise<Order|null>} */
-    async function ask(places) {
-        if (order && places.length === 0) {
-            await request("POST", "/shop/release", { order: order.order });
-            return null;
-        }
-        return order ? request("POST", "/shop/set-seats", { order: order.order, seats: places.map(wordOf) })
-            : request("POST", "/shop/hold", { event, seats: places.map(wordOf) });
+
+    order() { return this.#order; }
+
+    selection() { return this.#selection; }
+
+    /** Returns whether a change to the selection is still waiting for a response. */
+    isPending() { return this.#pending; }
+
+    /** Returns the places that the order holds at this event. @returns {Place[]} */
+    #heldPlaces() {
+        return this.#order?.seats.filter((place) => place.event === this.#event)
+            .map(({ seat, type, count }) => ({ seat, ...type && { type }, ...count && { count } })) ?? [];
     }
-    async function work() {
-        working = true;
-        while (keyOf(wanted) !== keyOf(placesOf(order))) {
-            const aim = [...wanted];
+
+    /** Sends the request that creates, changes or releases the order so that it holds exactly these places.
+     * @param {Place[]} places @returns {Promise<Order|null>} */
+    async #send(places) {
+        const order = this.#order?.order, seats = places.map(wordOf);
+        if (!order) return request("POST", "/shop/hold", { event: this.#event, seats });
+        if (places.length > 0) return request("POST", "/shop/set-seats", { order, seats });
+        await request("POST", "/shop/release", { order });
+        return null;
+    }
+
+    /** Sends one request at a time until the order matches the selection. */
+    async #sync() {
+        this.#pending = true;
+        while (keyOf(this.#selection) !== keyOf(this.#heldPlaces())) {
+            const sent = [...this.#selection];
             try {
-                const answer = await ask(aim);
-                order = answer && isHeld(answer) ? answer : null;
-                if (keyOf(aim) === keyOf(wanted)) wanted = placesOf(order);
+                const order = await this.#send(sent);
+                this.#order = order && isHeld(order) ? order : null;
+                if (keyOf(sent) === keyOf(this.#selection)) this.#selection = this.#heldPlaces();
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
-                if (error.code === "EXPIRED" || (order && error.code === "NOTFOUND")) { // begin anew, with what is wanted
-                    order = null;
+                if (error.code === "EXPIRED" || (this.#order && error.code === "NOTFOUND")) {
+                    this.#order = null; // The order is gone, so the next iteration holds the selection in a new one.
                     continue;
                 }
-                wanted = placesOf(order);
-                on.refused(error, aim);
+                this.#selection = this.#heldPlaces();
+                this.#on.rejected(error);
             }
-            on.changed();
+            this.#on.changed();
         }
-        working = false;
-        on.changed();
-    }
-    /** @param {Place[]} places all that the buyer wants from now on */
-    function want(places) {
-        wanted = places;
-        on.changed();
-        if (!working) answered = work();
-        return answered;
+        this.#pending = false;
+        this.#on.changed();
     }
 
-    return {
-        order: () => order,
-        wanted: () => wanted,
-        /** Is an answer awaited? */
-        isWorking: () => working,
-        /** The order, once it has all that is wanted now; null when something of it was refused. */
-        async granted() {
-            const aim = keyOf(wanted);
-            await answered;
-            return keyOf(placesOf(order)) === aim ? order : null;
-        },
-        want,
-        /** Adds a seat, or gives it back. @param {Place} place */
-        toggle(place) {
-            const rest = wanted.filter((one) => one.seat !== place.seat);
-            return want(rest.length < wanted.length ? rest : [...wanted, place]);
-        },
-        /** The order has changed elsewhere, or was found after a reload. */
-        take,
-        /** Holds what the node finds best. @param {{ count: number, tickets?: string[], category?: string }} wish */
-        async best(wish) {
-            try {
-                take(await request("POST", "/shop/best", { events: event, ...wish }));
-                return true;
-            } catch (error) {
-                if (!(error instanceof Problem)) throw error;
-                on.refused(error, []);
-                return false;
-            }
-        },
-        async extend() {
-            if (order) take(await request("POST", "/shop/extend", { order: order.order }));
-        },
-        /** The time has run out: what was held is nobody's now. */
-        end() {
-            const places = wanted;
-            order = null;
-            wanted = [];
-            on.changed();
-            on.ended(places);
-        },
-    };
+    /** Replaces the selection. The result resolves once the node has accepted or rejected it. @param {Place[]} places */
+    select(places) {
+        this.#selection = places;
+        this.#on.changed();
+        if (!this.#pending) this.#synced = this.#sync();
+        return this.#synced;
+    }
+
+    /** Adds a place to the selection, or removes it if it is already selected. @param {Place} place */
+    toggle(place) {
+        const others = this.#selection.filter((one) => one.seat !== place.seat);
+        return this.select(others.length < this.#selection.length ? others : [...this.#selection, place]);
+    }
+
+    /** Waits for pending requests. Returns the order if it holds the current selection, and null otherwise. */
+    async settledOrder() {
+        const expected = keyOf(this.#selection);
+        await this.#synced;
+        return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
+    }
+
+    /** Adopts an order from the node, for example after a reload, and selects its places. @param {Order|null} order */
+    setOrder(order) {
+        this.#order = order && isHeld(order) ? order : null;
+        this.#selection = this.#heldPlaces();
+        this.#on.changed();
+    }
+
+    /** Holds the best available seats. @param {{ count: number, tickets?: string[], category?: string }} criteria */
+    async holdBest(criteria) {
+        try {
+            this.setOrder(await request("POST", "/shop/best", { events: this.#event, ...criteria }));
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            this.#on.rejected(error);
+        }
+    }
+
+    /** Extends the hold. Throws a Problem if the node rejects the extension. */
+    async extend() {
+        if (this.#order) this.setOrder(await request("POST", "/shop/extend", { order: this.#order.order }));
+    }
+
+    /** Empties the basket because its hold has expired. */
+    expire() {
+        const places = this.#selection;
+        this.setOrder(null);
+        this.#on.expired(places);
+    }
 }
-
-/** @typedef {ReturnType<typeof createBasket>} Basket */

@@ -9,7 +9,7 @@ import { publicPath } from "../../shared/paths.js";
 import { tellSite } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
 import { categoryName, describeSeat, freeOf, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
-import { createBasket, isHeld } from "./basket.js";
+import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { createNotice } from "./notice.js";
 import { createPanel } from "./panel.js";
@@ -18,7 +18,9 @@ import { createWaiting } from "./waiting.js";
 
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
-/** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
+/** @typedef {import("../../shared/live.js").Change} Change */
+/** @typedef {import("../what.js").Prices} Prices */
+/** @typedef {import("./basket.js").Place} Place */
 
 /** Returns the map's legend, which shows the color and the price of each category.
  * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
@@ -38,197 +40,290 @@ function heading(event) {
         event.attributes.text && h("p", { class: "event-text" }, event.attributes.text));
 }
 
-/** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
-export async function showEvent(main, settings, id) {
-    const at = `/shop/events/${encodeURIComponent(id)}`;
-    /** @type {[ShopEvent, Layout, any, import("../what.js").Order[]]} */
-    const [event, layout, seats, orders] = await Promise.all([request("GET", at), request("GET", `${at}/layout`),
-        request("GET", `${at}/seats`), request("GET", "/shop/orders").catch(() => [])]);
-    document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
-
-    const { prices } = event;
+/** Returns the categories that a layout uses, most expensive first. @param {Layout} layout @param {Prices} [prices] */
+function categoriesByPrice(layout, prices) {
     const used = new Set([...layout.rows.flatMap((row) => row.seats.map((seat) => seat.category)),
         ...layout.areas.map((area) => area.category)]);
-    const categories = [...used].sort((a, b) => (priceOf(prices, b) ?? 0) - (priceOf(prices, a) ?? 0));
-    const accessible = layout.rows.some((row) => row.seats.some((seat) => seat.accessible));
-    const over = isOver(event);
-    let free = freeOf(event);
+    return [...used].sort((a, b) => (priceOf(prices, b) ?? 0) - (priceOf(prices, a) ?? 0));
+}
 
-    // ---- What the buyer holds ------------------------------------------------------------------
-    const nameOf = (/** @type {string} */ label) => {
-        const seat = map.seats.get(label);
-        return seat ? placeName(seat) : label;
-    };
-    const categoryOf = (/** @type {string} */ label) => map.seats.get(label)?.category
-        ?? layout.areas.find((area) => area.area === label)?.category ?? "default";
-    const wheelchairType = (/** @type {string} */ category) => typesOf(prices, category).includes("wheelchair")
-        ? "wheelchair" : null;
-    let told = "";
-
-    const basket = createBasket(id, {
-        changed: update,
-        refused: (problem) => notice.show(problem),
-        ended(places) {
-            fill(ended, h("p", null, say("hold-ended")), h("button", { type: "button", class: "primary", onclick: () => {
-                ended.hidden = true;
-                basket.want(places);
-            } }, say("take-again")));
-            ended.hidden = false;
-            announce(say("hold-ended"), "assertive");
-        },
-    });
-    const notice = createNotice({ nameOf, async take(places) {
-        const more = places.filter((place) => !basket.wanted().some((one) => one.seat === place.seat));
-        await basket.want([...basket.wanted(), ...more]);
-        if (basket.order()) panel.focus();
-    } });
-    /** What is refused is told where it was wished for. @param {Element} where */
-    function placeNotice(where) {
-        notice.hide();
-        where.append(notice.element);
+/** Tracks which seats of an event are taken and how many places are left, as updates arrive. */
+class Availability {
+    /** @param {ShopEvent} event @param {Record<string, string>} taken */
+    constructor(event, taken) {
+        this.taken = new Map(Object.entries(taken));
+        this.freeByArea = new Map((event.areas ?? []).map((area) => [area.area, area.free]));
+        /** The number of available seats and standing places together. */
+        this.free = freeOf(event);
     }
-    const ended = h("div", { class: "note stack", hidden: true });
-    const map = createSeatMap({ layout, taken: seats.taken, categories, name: say("map-of", { event: titleOf(event) }),
-        ...over && { canSelect: () => false }, describe: (seat) => describeSeat(seat, prices),
-            hint: (seat) => describeSeat(seat, prices, false),
-        onSelect(seat) {
-            placeNotice(houseMap);
-            const type = seat.accessible ? wheelchairType(seat.category) : null;
-            basket.toggle({ seat: seat.label, ...type && { type } });
-        },
-        onArea(area) {
-            areas.querySelector(`[data-area="${CSS.escape(area.area)}"] input`)?.scrollIntoView({ block: "center" });
-        } });
-    const houseMap = h("div", { class: "house-map" }, map.element);
-    const panel = createPanel({ basket, prices, nameOf, categoryOf,
-        isAccessible: (label) => map.seats.get(label)?.accessible ?? false, goOn(order) {
-        tellSite("checkout", { order: order.order, price: order.price, currency: order.currency });
-        location.href = publicPath(`/orders/${encodeURIComponent(order.order)}`);
-    } });
 
-    // ---- The same as a form --------------------------------------------------------------------
-    const finder = createFinder({ prices, categories, accessible, async find({ count, types, wheelchairs, category }) {
-        placeNotice(finder);
+    /** Applies one change. Returns true if it made an available seat unavailable. @param {Change} change */
+    apply({ seat, area, status, was, count = 0 }) {
+        if (area) {
+            const gained = (Number(status === "free") - Number(was === "free")) * count;
+            this.freeByArea.set(area, (this.freeByArea.get(area) ?? 0) + gained);
+            this.free += gained;
+            return false;
+        }
+        if (!seat) return false;
+        const wasFree = (this.taken.get(seat) ?? "free") === "free";
+        this.free += Number(status === "free") - Number(wasFree);
+        if (status === "free") this.taken.delete(seat); else this.taken.set(seat, status);
+        return wasFree && status !== "free";
+    }
+
+    /** Replaces the whole state with a response of the `seats` command.
+     * @param {{ taken: Record<string, string>, counts: { free: number }, areas?: { area: string, free: number }[] }} seats */
+    replace({ taken, counts, areas = [] }) {
+        this.taken = new Map(Object.entries(taken));
+        this.free = areas.reduce((sum, area) => sum + area.free, counts.free);
+        for (const area of areas) this.freeByArea.set(area.area, area.free);
+    }
+}
+
+/** Builds the parts of the page and keeps them consistent with the basket and with the event's availability. */
+class EventPage {
+    #expiredNote = h("div", { class: "note stack", hidden: true });
+    #waitingSlot = h("div");
+    /** The waiting list, which is created when the event first sells out. @type {ReturnType<typeof createWaiting>|null} */
+    #waitingList = null;
+    #lastAnnouncement = "";
+    #refreshTimer = 0;
+
+    /** @param {string} id @param {ShopEvent} event @param {Layout} layout @param {Record<string, string>} taken */
+    constructor(id, event, layout, taken) {
+        this.id = id;
+        this.event = event;
+        this.layout = layout;
+        this.hasEnded = isOver(event);
+        this.categories = categoriesByPrice(layout, event.prices);
+        this.availability = new Availability(event, taken);
+        const accessible = layout.rows.some((row) => row.seats.some((seat) => seat.accessible));
+
+        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), take: (places) => this.#addPlaces(places) });
+        this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.notice.show(problem),
+            expired: (places) => this.#showExpired(places) });
+        this.map = this.#createMap(taken);
+        this.mapBox = h("div", { class: "house-map" }, this.map.element);
+        this.panel = this.#createPanel();
+        this.finder = createFinder({ prices: event.prices, categories: this.categories, accessible,
+            find: (criteria) => this.#findSeats(criteria) });
+        this.areaFields = h("section", { class: "areas stack", hidden: this.hasEnded || layout.areas.length === 0 },
+            h("h2", null, say("areas")), layout.areas.map((area) => this.#areaField(area)));
+        this.element = h("div", { class: "event-view" },
+            h("section", { class: "house", "aria-label": say("map") }, heading(event),
+                legend(event, this.categories, accessible), this.mapBox),
+            h("div", { class: "side stack" }, this.hasEnded && h("p", { class: "note" }, say("over-text")), this.#expiredNote,
+                this.panel.element, this.areaFields, this.finder, this.#waitingSlot));
+        this.#showAreaCounts();
+    }
+
+    /** @param {Record<string, string>} taken @returns {ReturnType<typeof createSeatMap>} */
+    #createMap(taken) {
+        const { event, layout, categories } = this;
+        return createSeatMap({
+            layout, taken, categories, name: say("map-of", { event: titleOf(event) }),
+            ...this.hasEnded && { canSelect: () => false },
+            describe: (seat) => describeSeat(seat, event.prices),
+            hint: (seat) => describeSeat(seat, event.prices, false),
+            onSelect: (seat) => {
+                this.#moveNotice(this.mapBox);
+                const type = seat.accessible ? this.#wheelchairType(seat.category) : null;
+                this.basket.toggle({ seat: seat.label, ...type && { type } });
+            },
+            onArea: ({ area }) => {
+                this.areaFields.querySelector(`[data-area="${CSS.escape(area)}"] input`)?.scrollIntoView({ block: "center" });
+            },
+        });
+    }
+
+    /** @returns {ReturnType<typeof createPanel>} */
+    #createPanel() {
+        const { seats } = this.map;
+        return createPanel({
+            basket: this.basket, prices: this.event.prices,
+            nameOf: (label) => this.#seatName(label),
+            categoryOf: (label) => seats.get(label)?.category
+                ?? this.layout.areas.find((area) => area.area === label)?.category ?? "default",
+            isAccessible: (label) => seats.get(label)?.accessible ?? false,
+            goOn(order) {
+                tellSite("checkout", { order: order.order, price: order.price, currency: order.currency });
+                location.href = publicPath(`/orders/${encodeURIComponent(order.order)}`);
+            },
+        });
+    }
+
+    /** Returns the field for the number of tickets in a standing area.
+     * @param {Layout["areas"][number]} area @returns {HTMLElement} */
+    #areaField({ area, category }) {
+        const { prices } = this.event, price = priceOf(prices, category);
+        const { element } = stepper(area, price ? money(price, prices?.currency) : "", 0, (count) => {
+            this.#moveNotice(this.areaFields);
+            this.basket.select([...this.basket.selection().filter((place) => place.seat !== area),
+                ...count ? [{ seat: area, count }] : []]);
+        });
+        element.setAttribute("data-area", area);
+        return element;
+    }
+
+    /** Returns the display name of a seat or a standing area. @param {string} label @returns {string} */
+    #seatName(label) {
+        const seat = this.map.seats.get(label);
+        return seat ? placeName(seat) : label;
+    }
+
+    /** Returns the ticket type for wheelchair users if a category has one. @param {string} category */
+    #wheelchairType(category) {
+        return typesOf(this.event.prices, category).includes("wheelchair") ? "wheelchair" : null;
+    }
+
+    /** Moves the notice to the control that the buyer is using, so that a rejection appears there. @param {Element} parent */
+    #moveNotice(parent) {
+        this.notice.hide();
+        parent.append(this.notice.element);
+    }
+
+    /** Adds the seats that the node suggested to the selection. @param {Place[]} places */
+    async #addPlaces(places) {
+        const selection = this.basket.selection();
+        await this.basket.select([...selection, ...places.filter((place) => !selection.some((one) => one.seat === place.seat))]);
+        if (this.basket.order()) this.panel.focus();
+    }
+
+    /** Holds seats that match the finder form and shows them on the map.
+     * @param {{ count: number, types: Record<string, number>, wheelchairs: number, category: string|null }} criteria */
+    async #findSeats({ count, types, wheelchairs, category }) {
+        const { basket, map } = this;
+        this.#moveNotice(this.finder);
         if (wheelchairs > 0) {
-            const others = count + Object.values(types).reduce((sum, one) => sum + one, 0);
-            const taken = new Set(takenNow.keys());
-            const places = findParty(map.seats.values(), wheelchairs, others, (seat) => !taken.has(seat.label)
-                && (!category || seat.category === category), wheelchairType);
-            if (places) await basket.want(places); else notice.tell(say("no-party"));
+            const others = Object.values(types).reduce((sum, one) => sum + one, count);
+            const places = findParty(map.seats.values(), wheelchairs, others,
+                (seat) => !this.availability.taken.has(seat.label) && (!category || seat.category === category),
+                (name) => this.#wheelchairType(name));
+            if (places) await basket.select(places); else this.notice.tell(say("no-party"));
         } else {
-            await basket.best({ count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),
+            await basket.holdBest({ count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),
                 ...category && { category } });
         }
-        if (basket.wanted().length === 0) return;
-        map.show(basket.wanted().map((place) => place.seat));
-        panel.focus();
-    } });
-    const areas = h("section", { class: "areas stack", hidden: over || layout.areas.length === 0 }, h("h2", null, say("areas")),
-        layout.areas.map((area) => {
-            const price = priceOf(prices, area.category);
-            const field = stepper(area.area, price ? money(price, prices?.currency) : "", 0, (count) => {
-                placeNotice(areas);
-                basket.want([...basket.wanted().filter((one) => one.seat !== area.area),
-                    ...count ? [{ seat: area.area, count }] : []]);
-            });
-            field.element.setAttribute("data-area", area.area);
-            return field.element;
-        }));
-    const waiting = h("div");
-    /** @type {ReturnType<typeof createWaiting>|null} */
-    let line = null;
+        if (basket.selection().length === 0) return;
+        map.show(basket.selection().map((place) => place.seat));
+        this.panel.focus();
+    }
 
-    function update() {
-        const wanted = basket.wanted(), labels = wanted.map((place) => place.seat);
+    /** Reports that the hold has expired, and offers to hold the same places again. @param {Place[]} places */
+    #showExpired(places) {
+        const note = this.#expiredNote;
+        fill(note, h("p", null, say("hold-ended")), h("button", { type: "button", class: "primary", onclick: () => {
+            note.hidden = true;
+            this.basket.select(places);
+        } }, say("take-again")));
+        note.hidden = false;
+        announce(say("hold-ended"), "assertive");
+    }
+
+    /** Updates all parts of the page to match the basket. */
+    #render() {
+        const { basket, map } = this, selection = basket.selection(), labels = selection.map((place) => place.seat);
         map.select(labels, [...labels, ...basket.order()?.seats.map((place) => place.seat) ?? []]);
-        panel.update();
-        const soldOut = !over && free <= 0 && wanted.length === 0;
-        finder.hidden = over || wanted.length > 0 || soldOut || map.seats.size === 0;
-        if (soldOut && !line) fill(waiting, (line = createWaiting(id, categories, basket.take)).element);
-        waiting.hidden = !soldOut;
-        for (const element of areas.querySelectorAll("[data-area]")) {
-            const own = wanted.filter((place) => place.seat === element.getAttribute("data-area"));
-            const input = /** @type {HTMLInputElement} */ (element.querySelector("input"));
-            if (document.activeElement !== input) input.value = String(own.reduce((sum, place) => sum + (place.count ?? 0), 0));
+        this.panel.update();
+        const soldOut = !this.hasEnded && this.availability.free <= 0 && selection.length === 0;
+        this.finder.hidden = this.hasEnded || selection.length > 0 || soldOut || map.seats.size === 0;
+        if (soldOut && !this.#waitingList) {
+            this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order));
+            fill(this.#waitingSlot, this.#waitingList.element);
         }
-        const order = basket.order();
-        if (basket.isWorking()) return;
+        this.#waitingSlot.hidden = !soldOut;
+        for (const field of this.areaFields.querySelectorAll("[data-area]")) {
+            const places = selection.filter((place) => place.seat === field.getAttribute("data-area"));
+            const input = /** @type {HTMLInputElement} */ (field.querySelector("input"));
+            if (document.activeElement !== input) input.value = String(places.reduce((sum, one) => sum + (one.count ?? 0), 0));
+        }
+        if (!basket.isPending()) this.#reportOrder(labels);
+    }
+
+    /** Passes the held order on to the private link, screen readers and the embedding site. @param {string[]} labels */
+    #reportOrder(labels) {
+        const order = this.basket.order();
         rememberOrder(order?.order ?? null);
         if (!order) return;
-        const text = say("held-now", { seats: labels.map(nameOf).join("; "), price: money(order.price, order.currency) });
-        if (text !== told) announce(text);
-        told = text;
+        const text = say("held-now", { seats: labels.map((label) => this.#seatName(label)).join("; "),
+            price: money(order.price, order.currency) });
+        if (text !== this.#lastAnnouncement) announce(text);
+        this.#lastAnnouncement = text;
         tellSite("held", { order: order.order, seats: labels, price: order.price, currency: order.currency });
     }
 
-    // ---- What others do ------------------------------------------------------------------------
-    const takenNow = new Map(Object.entries(seats.taken));
-    const areaFree = new Map((event.areas ?? []).map((area) => [area.area, area.free]));
-    const noteAreas = () => areaFree.forEach((count, area) => map.noteArea(area,
-        say(count > 0 ? "places-left" : "sold-out", { count })));
+    #showAreaCounts() {
+        for (const [area, count] of this.availability.freeByArea) {
+            this.map.noteArea(area, say(count > 0 ? "places-left" : "sold-out", { count }));
+        }
+    }
 
-    /** @param {import("../../shared/live.js").Change[]} changes */
-    function changed(changes) {
+    /** Announces that another customer took a seat, if it is in the row that has the keyboard focus. @param {string} label */
+    #announceTaken(label) {
+        if (this.basket.isPending() || this.basket.selection().some((place) => place.seat === label)) return;
+        const focusedRow = document.activeElement?.closest("[data-row]")?.getAttribute("data-row");
+        const seat = this.map.seats.get(label);
+        if (seat && focusedRow === String(seat.row.index)) announce(say("was-taken", { seat: placeName(seat) }));
+    }
+
+    /** Updates the area counts and the waiting list after a short delay, so that a burst of changes causes one update. */
+    #scheduleRefresh() {
+        if (this.#refreshTimer) return;
+        this.#refreshTimer = window.setTimeout(() => {
+            this.#refreshTimer = 0;
+            this.#showAreaCounts();
+            if (this.availability.free <= 0 || !this.#waitingSlot.hidden) this.#render();
+            if (!this.#waitingSlot.hidden) this.#waitingList?.look();
+        }, 400);
+    }
+
+    /** Shows changes from the event's stream. @param {Change[]} changes */
+    applyChanges(changes) {
         /** @type {Record<string, string>} */
         const states = {};
         for (const change of changes) {
-            if (change.area) {
-                const sign = Number(change.was === "free" ? -1 : 0) + Number(change.status === "free");
-                areaFree.set(change.area, (areaFree.get(change.area) ?? 0) + sign * (change.count ?? 0));
-                free += sign * (change.count ?? 0);
-            } else if (change.seat) {
-                const was = takenNow.get(change.seat) ?? "free";
-                free += Number(change.status === "free") - Number(was === "free");
-                if (change.status === "free") takenNow.delete(change.seat); else takenNow.set(change.seat, change.status);
-                states[change.seat] = change.status;
-                tellTaken(change.seat, was, change.status);
-            }
+            const justTaken = this.availability.apply(change);
+            if (change.area || !change.seat) continue;
+            states[change.seat] = change.status;
+            if (justTaken) this.#announceTaken(change.seat);
         }
-        map.update(states);
-        settle();
+        this.map.update(states);
+        this.#scheduleRefresh();
     }
-    /** Says so when somebody takes a seat that the buyer is just looking at.
-     * @param {string} label @param {string} was @param {string} now */
-    function tellTaken(label, was, now) {
-        const own = basket.wanted().some((place) => place.seat === label);
-        if (was !== "free" || now === "free" || own || basket.isWorking()) return;
-        const there = document.activeElement?.closest("[data-row]");
-        const seat = map.seats.get(label);
-        if (seat && there?.getAttribute("data-row") === String(seat.row.index)) announce(say("was-taken",
-            { seat: placeName(seat) }));
-    }
-    let pending = 0;
-    function settle() {
-        if (pending) return;
-        pending = window.setTimeout(() => {
-            pending = 0;
-            noteAreas();
-            if ((free <= 0) !== !waiting.hidden || !waiting.hidden) update();
-            if (line && !waiting.hidden) line.look();
-        }, 400);
-    }
-    follow(at, seats.index, { changed, replaced(all) {
-        takenNow.clear();
-        for (const [label, state] of Object.entries(all.taken)) takenNow.set(label, String(state));
-        free = all.counts.free + (all.areas ?? []).reduce((/** @type {number} */ sum,
-            /** @type {any} */ area) => sum + area.free, 0);
-        for (const area of all.areas ?? []) areaFree.set(area.area, area.free);
-        map.replace(all.taken);
-        settle();
-    }, removed: () => location.reload() });
 
-    fill(main, h("div", { class: "event-view" },
-        h("section", { class: "house", "aria-label": say("map") }, heading(event), legend(event, categories, accessible),
-            houseMap),
-        h("div", { class: "side stack" }, over && h("p", { class: "note" }, say("over-text")), ended, panel.element,
-            areas, finder, waiting)));
-    noteAreas();
-    basket.take(orders.find((order) => isHeld(order) && order.seats.some((place) => place.event === id)) ?? null);
-    document.addEventListener("visibilitychange", async () => { // another tab may have changed the order
+    /** Shows a complete new state of the seats. @param {Parameters<Availability["replace"]>[0]} seats */
+    replaceSeats(seats) {
+        this.availability.replace(seats);
+        this.map.replace(seats.taken);
+        this.#scheduleRefresh();
+    }
+}
+
+/** Fetches the basket's order whenever the tab becomes visible, because another tab may have changed it.
+ * @param {Basket} basket */
+function refreshWhenVisible(basket) {
+    document.addEventListener("visibilitychange", async () => {
         const order = basket.order();
-        if (document.hidden || !order || basket.isWorking()) return;
-        await request("GET", `/shop/orders/${order.order}`).then(basket.take, (error) => {
+        if (document.hidden || !order || basket.isPending()) return;
+        await request("GET", `/shop/orders/${order.order}`).then((latest) => basket.setOrder(latest), (error) => {
             if (!(error instanceof Problem)) throw error;
         });
     });
+}
+
+/** Loads an event, renders its page and follows its seat changes.
+ * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
+export async function showEvent(main, settings, id) {
+    const path = `/shop/events/${encodeURIComponent(id)}`;
+    /** @type {[ShopEvent, Layout, any, import("../what.js").Order[]]} */
+    const [event, layout, seats, orders] = await Promise.all([request("GET", path), request("GET", `${path}/layout`),
+        request("GET", `${path}/seats`), request("GET", "/shop/orders").catch(() => [])]);
+    document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    const page = new EventPage(id, event, layout, seats.taken);
+    follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
+        removed: () => location.reload() });
+    fill(main, page.element);
+    page.basket.setOrder(orders.find((order) => isHeld(order) && order.seats.some((place) => place.event === id)) ?? null);
+    refreshWhenVisible(page.basket);
 }

@@ -16,14 +16,14 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
     const list = h("ul", { class: "chosen" });
     const cost = h("div");
     const next = h("button", { type: "button", class: "primary next", onclick: async () => {
-        const order = await basket.granted();
+        const order = await basket.settledOrder();
         if (order) goOn(order);
     } }, say("go-on"));
-    const countdown = createCountdown({ extend: () => basket.extend(), ended: () => basket.end() });
+    const countdown = createCountdown({ extend: () => basket.extend(), ended: () => basket.expire() });
     const element = h("section", { class: "basket stack", "aria-labelledby": "basket", hidden: true },
         h("div", { class: "apart" }, h("h2", { id: "basket" }, say("your-seats")), countdown.element), countdown.question,
         list, cost, next,
-        h("button", { type: "button", class: "quiet", onclick: () => basket.want([]) }, say("give-back")));
+        h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, say("give-back")));
 
     /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
      * @param {Place} place */
@@ -34,7 +34,8 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         return h("select", { "aria-label": say("ticket-for", { seat: nameOf(place.seat) }),
             onchange: (/** @type {Event} */ event) => {
             const type = /** @type {HTMLSelectElement} */ (event.target).value;
-            basket.want(basket.wanted().map((one) => one.seat === place.seat ? { seat: one.seat, ...type && { type } } : one));
+            basket.select(basket.selection()
+                .map((one) => one.seat === place.seat ? { seat: one.seat, ...type && { type } } : one));
         } }, types.map((type) => h("option", { value: type ?? "", selected: (place.type ?? null) === type },
             `${typeName(type)} ${money(priceOf(prices, category, type) ?? 0, prices?.currency)}`)));
     }
@@ -44,14 +45,14 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             h("span", { class: "chosen-name" }, place.count ? `${place.count} × ${place.seat}` : nameOf(place.seat)),
             typeChoice(place),
             h("button", { type: "button", class: "quiet", "aria-label": say("remove", { seat: nameOf(place.seat) }),
-                onclick: () => basket.want(basket.wanted().filter((one) => one !== place)) }, "×"));
+                onclick: () => basket.select(basket.selection().filter((one) => one !== place)) }, "×"));
     }
     return {
         element, stop: countdown.stop,
         /** Moves the focus to the Continue button. */
         focus: () => next.focus(),
         update() {
-            const order = basket.order(), wanted = basket.wanted();
+            const order = basket.order(), wanted = basket.selection();
             element.hidden = wanted.length === 0;
             const inside = element.contains(document.activeElement);
             const focused = document.activeElement?.closest("[data-seat]")?.getAttribute("data-seat");
@@ -60,7 +61,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             if (field instanceof HTMLElement) field.focus();
             else if (inside && !element.contains(document.activeElement)) next.focus();
             if (order) fill(cost, receipt(order));
-            element.classList.toggle("working", basket.isWorking());
+            element.classList.toggle("working", basket.isPending());
             countdown.set(order?.expires_at ?? null);
         },
     };

@@ -47,85 +47,105 @@ async function goToPayment(checkout, order) {
     open(key ? `${orderUrl(order)}${PAY_QUERY}#${key}` : paymentUrl(checkout, order), "_top");
 }
 
-/** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {Order} order
+/** Shows or clears a field's error message. Returns the input if it is invalid, and null otherwise.
+ * @param {{ input: HTMLInputElement, fault: HTMLElement }} field @param {string} message */
+function validate({ input, fault }, message) {
+    const invalid = !input.checkValidity() || (input.type === "text" && !input.value.trim());
+    mark(input, "aria-invalid", invalid ? "true" : null);
+    fault.textContent = invalid ? message : "";
+    fault.hidden = !invalid;
+    return invalid ? input : null;
+}
+
+/** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
+ * @param {string} venue The venue's name, for the consent text. */
+function contactFields(venue) {
+    const saved = JSON.parse(tabStore.getItem(KEPT) ?? "{}");
+    const name = field("name", { autocomplete: "name", maxlength: 200, value: saved.name ?? "" });
+    const email = field("email", { type: "email", autocomplete: "email", maxlength: 254, value: saved.email ?? "" });
+    const consent = {
+        input: h("input", { type: "checkbox", name: "consent", required: true, "aria-describedby": "consent-fault" }),
+        fault: h("span", { class: "fault", id: "consent-fault", hidden: true }),
+    };
+    return {
+        elements: [name.element, email.element,
+            h("label", { class: "choice" }, consent.input, h("span", null, say("consent", { theatre: venue }), consent.fault))],
+        focus: () => name.input.focus({ preventScroll: true }),
+        save: () => tabStore.setItem(KEPT, JSON.stringify({ name: name.input.value, email: email.input.value })),
+        /** Returns the contact details. If a field is invalid, it focuses that field and returns null. */
+        read() {
+            const invalid = [validate(name, say("name-fault")), validate(email, say("email-fault")),
+                validate(consent, say("consent-fault"))].find(Boolean);
+            invalid?.focus();
+            return invalid ? null
+                : { name: name.input.value.trim(), email: email.input.value.trim(), consent: true, language: language() };
+        },
+    };
+}
+
+/** Returns the event's title and time, with a link back to the seat map. @param {import("../what.js").ShopEvent} event */
+function heading(event) {
+    return h("header", { class: "event-heading" },
+        h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, say("other-seats"))),
+        h("h1", { tabindex: -1 }, titleOf(event)),
+        h("p", { class: "soft" }, [timeOf(event), event.attributes.place].filter(Boolean).join(" · ")));
+}
+
+/** Returns the card with the order's seats, its price and the time left.
+ * @param {Order} order @param {ReturnType<typeof createCountdown>} countdown @param {boolean} paysAtDoor */
+function summary(order, countdown, paysAtDoor) {
+    return h("section", { class: "card stack summary", "aria-labelledby": "summary" },
+        h("div", { class: "apart" }, h("h2", { id: "summary" }, say("your-seats")), countdown.element), countdown.question,
+        h("p", null, seatsOf(order)), receipt(order), paysAtDoor && h("p", { class: "soft small" }, say("at-door-text")));
+}
+
+/** Renders the checkout for a held order. Submitting it books the order, or leads to the venue's payment page if it has one.
+ * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {Order} order
  * @param {import("../what.js").ShopEvent} event
- * @param {(news?: string) => Promise<void>} again shows the order as it is now @param {string} [news] why it is shown again */
-export function showCheckout(main, settings, order, event, again, news) {
-    const before = JSON.parse(tabStore.getItem(KEPT) ?? "{}");
-    const name = field("name", { autocomplete: "name", maxlength: 200, value: before.name ?? "" });
-    const email = field("email", { type: "email", autocomplete: "email", maxlength: 254, value: before.email ?? "" });
-    const consent = h("input", { type: "checkbox", name: "consent", required: true, "aria-describedby": "consent-fault" });
-    const consentFault = h("span", { class: "fault", id: "consent-fault", hidden: true });
-    const fault = h("p", { class: "note bad", role: "alert", hidden: !news }, news);
-    const outside = Boolean(settings.checkout);
-    const button = h("button", { class: "primary next" },
-        say(outside && order.price > 0 ? "pay" : order.price > 0 ? "book-at-door" : "book",
-            { price: money(order.price, order.currency) }));
+ * @param {(message?: string) => Promise<void>} reload Fetches the order and renders it again.
+ * @param {string} [message] An error to show above the button, such as the reason for a reload. */
+export function showCheckout(main, { checkout, name }, order, event, reload, message) {
+    const fields = contactFields(name || say("the-theatre"));
+    const errorNote = h("p", { class: "note bad", role: "alert", hidden: !message }, message);
+    const countdown = createCountdown({
+        async extend() { countdown.set((await request("POST", "/shop/extend", { order: order.order })).expires_at); },
+        ended: () => { reload(); },
+    });
     let busy = false;
 
-    /** @param {HTMLInputElement} input @param {HTMLElement} where @param {string} text */
-    function check(input, where, text) {
-        const wrong = !input.checkValidity() || (input.type === "text" && !input.value.trim());
-        mark(input, "aria-invalid", wrong ? "true" : null);
-        where.textContent = wrong ? text : "";
-        where.hidden = !wrong;
-        return wrong ? input : null;
-    }
-    /** @param {SubmitEvent} submit */
-    async function send(submit) {
-        submit.preventDefault();
-        const wrong = [check(name.input, name.fault, say("name-fault")), check(email.input, email.fault, say("email-fault")),
-            check(consent, consentFault, say("consent-fault"))].find(Boolean);
-        if (wrong) return wrong.focus();
-        const contact = { name: name.input.value.trim(), email: email.input.value.trim(), consent: true, language: language() };
-        if (busy) return;
+    /** @param {SubmitEvent} submitted */
+    async function submit(submitted) {
+        submitted.preventDefault();
+        const contact = fields.read();
+        if (!contact || busy) return;
         busy = true;
-        fault.hidden = true;
+        errorNote.hidden = true;
         try {
-            if (outside) {
+            if (checkout) {
                 await request("POST", "/shop/contact", { order: order.order, contact });
-                await goToPayment(String(settings.checkout), order);
+                await goToPayment(checkout, order);
                 return;
             }
             await request("POST", "/shop/confirm", { order: order.order, price: order.price, contact });
             countdown.stop();
             tellSite("booked", { order: order.order });
-            await again();
+            await reload();
             main.querySelector("h1")?.focus();
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            if (error.code === "EXPIRED") return again();
-            if (error.code === "CONFLICT") return again(say("order-changed"));
-            fault.textContent = textOf(error, (label) => label);
-            fault.hidden = false;
+            if (error.code === "EXPIRED") return reload();
+            if (error.code === "CONFLICT") return reload(say("order-changed"));
+            errorNote.textContent = textOf(error, (label) => label);
+            errorNote.hidden = false;
         }
         busy = false;
     }
-    const countdown = createCountdown({
-        async extend() {
-            const longer = await request("POST", "/shop/extend", { order: order.order });
-            countdown.set(longer.expires_at);
-        },
-        ended: () => { again(); },
-    });
-    const form = h("form", { class: "card stack", novalidate: true, onsubmit: send },
-        h("h2", null, say("about-you")), name.element, email.element,
-        h("label", { class: "choice" }, consent, h("span", null, say("consent",
-            { theatre: settings.name || say("the-theatre") }), consentFault)),
-        fault, button);
-    form.addEventListener("input", () => {
-        tabStore.setItem(KEPT, JSON.stringify({ name: name.input.value, email: email.input.value }));
-    });
-    fill(main, h("div", { class: "checkout" },
-        h("header", { class: "event-heading" },
-            h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, say("other-seats"))),
-            h("h1", { tabindex: -1 }, titleOf(event)), h("p", { class: "soft" },
-                [timeOf(event), event.attributes.place].filter(Boolean).join(" · "))),
-        form,
-        h("section", { class: "card stack summary", "aria-labelledby": "summary" },
-            h("div", { class: "apart" }, h("h2", { id: "summary" }, say("your-seats")), countdown.element), countdown.question,
-            h("p", null, seatsOf(order)), receipt(order), !outside && order.price > 0
-                && h("p", { class: "soft small" }, say("at-door-text")))));
+
+    const action = order.price > 0 ? checkout ? "pay" : "book-at-door" : "book";
+    const form = h("form", { class: "card stack", novalidate: true, onsubmit: submit, oninput: fields.save },
+        h("h2", null, say("about-you")), fields.elements, errorNote,
+        h("button", { class: "primary next" }, say(action, { price: money(order.price, order.currency) })));
+    fill(main, h("div", { class: "checkout" }, heading(event), form, summary(order, countdown, action === "book-at-door")));
     countdown.set(order.expires_at);
-    name.input.focus({ preventScroll: true });
+    fields.focus();
 }

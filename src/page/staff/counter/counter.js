@@ -92,99 +92,126 @@ export async function openOrder(context) {
     return open({ ...context, params: [event], query: new URLSearchParams({ order }) });
 }
 
-/** @param {import("../staff.js").Context} context */
-export async function open({ params: [id], query }) {
-    const event = await askEvent(id);
-    const [layout, seats, prices] = await Promise.all([askLayout(event.chart),
-        request("GET", `/v1/events/${encodeURIComponent(id)}/seats`), ask("prices", { event: id }).catch(() => null)]);
-    const counts = countsLine(event);
-    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "Selection" });
+/** @typedef {ReturnType<typeof createSeatMap>} SeatMap */
+
+/** Creates the object that holds the current task and keeps the map, the panel and the counts in step with it.
+ * @param {Event} event @param {any} prices @param {SeatMap} map @param {HTMLElement} panel
+ * @param {ReturnType<typeof countsLine>} counts @returns {Desk} */
+function createDesk(event, prices, map, panel, counts) {
     /** @type {Task} */
     let task = { kind: "start" };
-
-    const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seat map for ${titleOf(event)}`,
-        canSelect: () => true, onSelect: choose,
-        onArea: ({ area }) => {
-            const before = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
-            desk.set({ ...before, places: new Map(before.places).set(area, (before.places.get(area) ?? 0) + 1) });
-        } });
-
-    async function refresh() {
-        Object.assign(event, await askEvent(id));
-        counts.update(event);
-        for (const area of event.areas ?? []) map.noteArea(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
-    }
     /** @type {Desk} */
     const desk = {
-        event, prices, refresh, task: () => task, say: announce,
+        event, prices, task: () => task, say: announce,
         categoryOf: (label) => map.seats.get(label)?.category ?? "default",
+        async refresh() {
+            Object.assign(event, await askEvent(event.event));
+            counts.update(event);
+            for (const area of event.areas ?? []) {
+                map.noteArea(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
+            }
+        },
         set(next) {
-            const inside = panel.contains(document.activeElement), same = next.kind === task.kind && document.activeElement?.id;
+            const hadFocus = panel.contains(document.activeElement);
+            const focusedId = next.kind === task.kind && document.activeElement?.id;
             task = next;
             map.select(marked(task));
             fill(panel, panelOf(desk, task));
-            // The button that had the focus may be gone: the next Tab then leads to what came in its place.
-            if (inside) ((same && document.getElementById(same)) || panel).focus({ preventScroll: true });
+            // The focused element was just replaced. If it has no successor, focus the panel so that Tab continues there.
+            if (hadFocus) ((focusedId && document.getElementById(focusedId)) || panel).focus({ preventScroll: true });
         },
     };
-    /** @param {KeyboardEvent} pressed */
-    function leave(pressed) {
-        if (pressed.key !== "Escape" || task.kind === "start" || document.querySelector("dialog")) return;
-        pressed.preventDefault();
-        desk.set({ kind: "start" });
-    }
-    /** @param {MapSeat} seat */
-    async function choose(seat) {
-        if (task.kind === "move" && seat.state !== "free") {
-            announce(`${seat.label} is not available`);
-            return;
-        }
-        const next = picked(task, seat);
-        if (next) {
-            desk.set(next);
-            return;
-        }
-        try {
-            const order = await orderAt(id, seat.label);
-            if (!order) return;
-            if (task.kind === "swap") desk.set({ ...task, other: order, to: [seat.label] });
-            else desk.set({ kind: "order", order, seats: seatsOf(order, id) });
-            if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ behavior: "smooth",
-                block: "start" }); // it is below the map
-        } catch (error) {
-            fill(panel, problemBox(error));
-        }
-    }
+    return desk;
+}
 
-    const stream = follow(`/v1/events/${encodeURIComponent(id)}`, seats.index, {
+/** Handles a click on a seat. It changes the selection, or opens the order that the seat belongs to.
+ * @param {Desk} desk @param {HTMLElement} panel @param {MapSeat} seat */
+async function selectSeat(desk, panel, seat) {
+    if (desk.task().kind === "move" && seat.state !== "free") {
+        announce(`${seat.label} is not available`);
+        return;
+    }
+    const next = picked(desk.task(), seat);
+    if (next) {
+        desk.set(next);
+        return;
+    }
+    try {
+        const order = await orderAt(desk.event.event, seat.label), task = desk.task();
+        if (!order) return;
+        if (task.kind === "swap") desk.set({ ...task, other: order, to: [seat.label] });
+        else desk.set({ kind: "order", order, seats: seatsOf(order, desk.event.event) });
+        // On narrow screens, the panel is below the map.
+        if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ behavior: "smooth", block: "start" });
+    } catch (error) {
+        fill(panel, problemBox(error));
+    }
+}
+
+/** Adds one place in a standing area to the current sale, or starts a sale with it. @param {Desk} desk @param {string} area */
+function addStandingPlace(desk, area) {
+    const task = desk.task();
+    const sale = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
+    desk.set({ ...sale, places: new Map(sale.places).set(area, (sale.places.get(area) ?? 0) + 1) });
+}
+
+/** Removes seats that were taken elsewhere from the current sale, and says so in the panel.
+ * @param {Desk} desk @param {HTMLElement} panel @param {import("../../shared/live.js").Change[]} changes */
+function dropTakenSeats(desk, panel, changes) {
+    const task = desk.task();
+    if (task.kind !== "sale" || panel.querySelector("[data-busy]")) return;
+    const lost = task.seats.filter((label) => changes.some((change) => change.seat === label && change.status !== "free"));
+    if (lost.length === 0) return;
+    const seats = task.seats.filter((label) => !lost.includes(label));
+    desk.set(seats.length + task.places.size > 0 ? { ...task, seats } : { kind: "start" });
+    panel.prepend(h("p", { class: "note", role: "status" }, `No longer available: ${lost.join(", ")}.`));
+}
+
+/** Abandons the current task when Escape is pressed, unless a dialog is open. @param {Desk} desk @param {KeyboardEvent} event */
+function resetOnEscape(desk, event) {
+    if (event.key !== "Escape" || desk.task().kind === "start" || document.querySelector("dialog")) return;
+    event.preventDefault();
+    desk.set({ kind: "start" });
+}
+
+/** Opens the view of an event. If the query has `order`, that order is shown in the panel.
+ * @param {import("../staff.js").Context} context */
+export async function open({ params: [id], query }) {
+    const event = await askEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
+    const [layout, seats, prices] = await Promise.all([askLayout(event.chart), request("GET", `${path}/seats`),
+        ask("prices", { event: id }).catch(() => null)]);
+    const counts = countsLine(event);
+    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "Selection" });
+    const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seat map for ${titleOf(event)}`,
+        canSelect: () => true, onSelect: (seat) => { selectSeat(desk, panel, seat); },
+        onArea: ({ area }) => { addStandingPlace(desk, area); } });
+    const desk = createDesk(event, prices, map, panel, counts);
+    const stream = follow(path, seats.index, {
         changed(changes) {
-            const states = changes.filter((change) => change.seat);
-            map.update(Object.fromEntries(states.map((change) => [change.seat, change.status])));
-            const lost = task.kind === "sale" ? task.seats.filter((label) => states.some((one) => one.seat === label
-                && one.status !== "free")) : [];
-            if (lost.length > 0 && task.kind === "sale" && !panel.querySelector("[data-busy]")) {
-                const left = task.seats.filter((label) => !lost.includes(label));
-                desk.set(left.length + task.places.size > 0 ? { ...task, seats: left } : { kind: "start" });
-                panel.prepend(h("p", { class: "note", role: "status" }, `No longer available: ${lost.join(", ")}.`));
-            }
+            map.update(Object.fromEntries(changes.filter((one) => one.seat).map((one) => [one.seat, one.status])));
+            dropTakenSeats(desk, panel, changes);
         },
-        replaced(now) { map.replace(now.taken); },
+        replaced(all) { map.replace(all.taken); },
         removed() { fill(panel, h("p", { class: "note bad" }, "This event was removed.")); },
     });
-    desk.set(task);
-    await refresh();
-    const wanted = query.get("order");
-    if (wanted) {
-        const order = await ask("order", { order: wanted });
+
+    desk.set({ kind: "start" });
+    await desk.refresh();
+    const orderId = query.get("order");
+    if (orderId) {
+        const order = await ask("order", { order: orderId });
         desk.set({ kind: "order", order, seats: seatsOf(order, id) });
         map.show(seatsOf(order, id));
     }
-    const stop = repeat(2000, refresh);
-    return { title: titleOf(event), wide: true, element: h("div", { class: "desk", onkeydown: leave },
-        eventHead(event, ""), counts.element,
-        h("div", { class: "map-place" }, map.element), panel), close() {
-        stop();
-        stream.close();
-        map.destroy();
-    } };
+    const stopPolling = repeat(2000, desk.refresh);
+    return {
+        title: titleOf(event), wide: true,
+        element: h("div", { class: "desk", onkeydown: (/** @type {KeyboardEvent} */ key) => resetOnEscape(desk, key) },
+            eventHead(event, ""), counts.element, h("div", { class: "map-place" }, map.element), panel),
+        close() {
+            stopPolling();
+            stream.close();
+            map.destroy();
+        },
+    };
 }

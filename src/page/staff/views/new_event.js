@@ -62,7 +62,7 @@ function preview() {
     };
     return { element, clear,
         /** @param {...import("../../shared/dom.js").Child} words */
-        say(...words) {
+        showMessage(...words) {
             clear();
             fill(element, words);
         },
@@ -83,104 +83,139 @@ function preview() {
         } };
 }
 
-export async function open() {
-    const [names, policy] = await Promise.all([askAll("charts"), ask("policies").catch(() => [])]);
-    const house = preview(), fault = h("div");
-    const title = h("input", { id: "title", required: true, maxlength: 200, autocomplete: "off" });
-    const start = h("input", { id: "start", type: "datetime-local", required: true });
-    const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
-        title: "A three-letter currency code, such as EUR" });
-    const rules = h("input", { id: "ruleset", autocomplete: "off" });
-    const chart = h("select", { id: "chart" }, h("option", { value: "" }, "New seating plan"),
-        names.map((/** @type {any} */ one) => h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
-    const plan = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE,
-        "aria-describedby": "plan-help" });
-    const file = h("input", { type: "file", id: "file",
-        accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,text/*,application/json" });
-    const hall = h("input", { id: "plan-hall", autocomplete: "off" });
-    const sheet = h("input", { id: "plan-sheet", autocomplete: "off" });
-    const columns = h("input", { id: "plan-columns", autocomplete: "off", placeholder: "row=Line,seat=3" });
-    const choices = h("details", null, h("summary", null, "Import options"), h("label", null, "Hall (--hall)", hall),
-        h("label", null, "Sheet (--sheet)", sheet), h("label", null, "Columns (--columns)", columns));
-    /** The chosen workbook as a data: URL. Typing a plan replaces it. */
-    let workbook = "";
-    const planOptions = () => chart.value ? {} : { hall: hall.value.trim() || undefined,
-        sheet: sheet.value.trim() || undefined, columns: columns.value.trim() || undefined };
-    const own = h("div", { class: "stack" }, h("label", null, "Upload a plan", file), h("label", null, "Or type it here", plan),
-        h("p", { class: "small soft", id: "plan-help" },
-            "Use a spreadsheet (.xlsx, .ods or CSV), lines such as A 1-24, or a plan from pretix or seats.io."), choices);
-    const add = h("button", { class: "primary large" }, "Create event");
-    /** @type {ReturnType<typeof setTimeout>|undefined} */
-    let timer;
-    let turn = 0;
+/** The form fields that choose an existing chart or import a new seating plan. They keep the preview up to date. */
+class PlanPicker {
+    #text = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE, "aria-describedby": "plan-help" });
+    #file = h("input", { type: "file", id: "file", accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,text/*,application/json" });
+    #hall = h("input", { id: "plan-hall", autocomplete: "off" });
+    #sheet = h("input", { id: "plan-sheet", autocomplete: "off" });
+    #columns = h("input", { id: "plan-columns", autocomplete: "off", placeholder: "row=Line,seat=3" });
+    #optionFields = h("details", null, h("summary", null, "Import options"), h("label", null, "Hall (--hall)", this.#hall),
+        h("label", null, "Sheet (--sheet)", this.#sheet), h("label", null, "Columns (--columns)", this.#columns));
+    #importFields = h("div", { class: "stack" }, h("label", null, "Upload a plan", this.#file),
+        h("label", null, "Or type it here", this.#text), h("p", { class: "small soft", id: "plan-help" },
+            "Use a spreadsheet (.xlsx, .ods or CSV), lines such as A 1-24, or a plan from pretix or seats.io."),
+        this.#optionFields);
+    /** The uploaded workbook as a data: URL. Typing a plan discards it. */
+    #workbook = "";
+    #timer = 0;
+    /** Counts preview requests, so that the response to an outdated one can be ignored. */
+    #latestRequest = 0;
+    #chart;
+    #pane;
 
-    async function read() {
-        const mine = ++turn;
-        own.hidden = chart.value !== "";
-        if (!chart.value && !workbook && !plan.value.trim()) {
-            house.say(h("p", { class: "soft" }, "A preview of the seating plan will appear here."));
+    /** @param {{ chart: string, seats: number }[]} charts @param {ReturnType<typeof preview>} pane */
+    constructor(charts, pane) {
+        this.#pane = pane;
+        this.#chart = h("select", { id: "chart" }, h("option", { value: "" }, "New seating plan"),
+            charts.map(({ chart, seats }) => h("option", { value: chart }, `${chart} (${plural(seats, "seat")})`)));
+        this.elements = [h("label", null, "Seating plan", this.#chart), this.#importFields];
+        this.#text.oninput = () => {
+            if (this.#workbook) this.#file.value = this.#workbook = "";
+            this.#schedulePreview();
+        };
+        this.#hall.oninput = this.#sheet.oninput = this.#columns.oninput = () => this.#schedulePreview();
+        this.#chart.onchange = () => void this.updatePreview();
+        this.#file.onchange = () => this.#loadFile();
+    }
+
+    /** Returns the chosen chart's ID, the uploaded workbook or the typed plan. It is empty if there is none. */
+    source() { return this.#chart.value || this.#workbook || this.#text.value; }
+
+    /** Returns the import options as command arguments. They do not apply to an existing chart. */
+    importOptions() {
+        return this.#chart.value ? {} : { hall: this.#hall.value.trim() || undefined,
+            sheet: this.#sheet.value.trim() || undefined, columns: this.#columns.value.trim() || undefined };
+    }
+
+    /** Draws the chosen plan. The node parses a new plan in a dry run, and any error is shown instead of the map. */
+    async updatePreview() {
+        const request = ++this.#latestRequest, chart = this.#chart.value;
+        this.#importFields.hidden = chart !== "";
+        if (!this.source().trim()) {
+            this.#pane.showMessage(h("p", { class: "soft" }, "A preview of the seating plan will appear here."));
             return;
         }
         try {
             /** @type {{ plan?: any, notes?: string[] }} */
-            const answer = chart.value ? {} : await tryOut("add-chart", { id: `preview-${Date.now()}`,
-                plan: workbook || plan.value, full: true, ...planOptions() });
-            const layout = chart.value ? await askLayout(chart.value) : layoutOf(answer.plan);
-            if (mine === turn) house.show(layout, answer.notes);
+            const parsed = chart ? {} : await tryOut("add-chart", { id: `preview-${Date.now()}`, plan: this.source(),
+                full: true, ...this.importOptions() });
+            const layout = chart ? await askLayout(chart) : layoutOf(parsed.plan);
+            if (request === this.#latestRequest) this.#pane.show(layout, parsed.notes);
         } catch (error) {
-            if (mine !== turn) return;
-            house.say(problemBox(error));
-            choices.open = true;
+            if (request !== this.#latestRequest) return;
+            this.#pane.showMessage(problemBox(error));
+            this.#optionFields.open = true;
         }
     }
-    function soonRead() {
-        clearTimeout(timer);
-        timer = setTimeout(read, READ_AFTER_MS);
+
+    /** Updates the preview once the user has stopped typing. */
+    #schedulePreview() {
+        clearTimeout(this.#timer);
+        this.#timer = setTimeout(() => this.updatePreview(), READ_AFTER_MS);
     }
-    plan.oninput = () => {
-        if (workbook) file.value = workbook = "";
-        soonRead();
-    };
-    hall.oninput = sheet.oninput = columns.oninput = soonRead;
-    chart.onchange = () => void read();
-    file.onchange = async () => {
-        const chosen = file.files?.[0];
-        if (!chosen) return;
-        const binary = await isWorkbook(chosen), limit = binary ? WORKBOOK_BYTES_MAX : FILE_BYTES_MAX;
-        if (chosen.size > limit) {
-            house.say(h("p", { class: "note bad", role: "alert" },
+
+    /** Reads the uploaded file and previews it. A text file is copied into the text field, where it can be edited. */
+    async #loadFile() {
+        const file = this.#file.files?.[0];
+        if (!file) return;
+        const binary = await isWorkbook(file), limit = binary ? WORKBOOK_BYTES_MAX : FILE_BYTES_MAX;
+        if (file.size > limit) {
+            this.#pane.showMessage(h("p", { class: "note bad", role: "alert" },
                 `This file is too large. The limit is ${limit >> 20} MB.`));
             return;
         }
-        workbook = binary ? await dataUrlOf(chosen) : "";
-        plan.value = binary ? "" : await textOf(chosen);
-        hall.value = sheet.value = columns.value = "";
-        await read();
-    };
-    /** A free id made of the title. @returns {Promise<string>} */
-    async function freeId() {
-        const taken = new Set((await askAll("events")).map((/** @type {any} */ one) => one.event));
-        const base = idOf(title.value) || "event";
-        for (let n = 1; ; n++) {
-            const id = n === 1 ? base : `${base}-${n}`;
-            if (!taken.has(id)) return id;
-        }
+        this.#workbook = binary ? await dataUrlOf(file) : "";
+        this.#text.value = binary ? "" : await textOf(file);
+        this.#hall.value = this.#sheet.value = this.#columns.value = "";
+        await this.updatePreview();
     }
-    const form = h("form", { class: "stack", onsubmit(/** @type {SubmitEvent} */ event) {
-        event.preventDefault();
-        void carryOut(add, fault, async () => {
-            const made = await ask("add-event", { id: await freeId(), chart: chart.value || workbook || plan.value,
-                ...planOptions(), rules: rules.value.trim() || undefined,
-                currency: currency.value.toUpperCase() || undefined, attributes: { title: title.value.trim(),
-                    ...localStart(start.value) } });
-            go(addressOf("events", made.event));
+}
+
+/** Returns an event ID that is based on a title and is not in use yet. @param {string} title @returns {Promise<string>} */
+async function unusedEventId(title) {
+    const used = new Set((await askAll("events")).map((/** @type {any} */ one) => one.event));
+    const base = idOf(title) || "event";
+    for (let n = 1; ; n++) {
+        const id = n === 1 ? base : `${base}-${n}`;
+        if (!used.has(id)) return id;
+    }
+}
+
+/** Returns the form that creates the event and then opens it.
+ * @param {PlanPicker} plan @param {boolean} hasPolicy Whether a policy is deployed, so that a ruleset can be chosen. */
+function eventForm(plan, hasPolicy) {
+    const title = h("input", { id: "title", required: true, maxlength: 200, autocomplete: "off" });
+    const start = h("input", { id: "start", type: "datetime-local", required: true });
+    const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
+        title: "A three-letter currency code, such as EUR" });
+    const ruleset = h("input", { id: "ruleset", autocomplete: "off" });
+    const button = h("button", { class: "primary large" }, "Create event"), fault = h("div");
+
+    /** @param {SubmitEvent} submitted */
+    function submit(submitted) {
+        submitted.preventDefault();
+        void carryOut(button, fault, async () => {
+            const { event } = await ask("add-event", { id: await unusedEventId(title.value), chart: plan.source(),
+                ...plan.importOptions(), rules: ruleset.value.trim() || undefined,
+                currency: currency.value.toUpperCase() || undefined,
+                attributes: { title: title.value.trim(), ...localStart(start.value) } });
+            go(addressOf("events", event));
         });
-    } }, h("label", null, "Title", title), h("div", { class: "line fields" }, h("label", null, "Start time", start),
-        h("label", { class: "short" }, "Currency", currency)),
-    h("label", null, "Seating plan", chart), own,
-    policy.length > 0 && h("details", null, h("summary", null, "Event-specific rules"),
-        h("label", null, "Ruleset name", rules)), fault, add);
-    await read();
-    return { title: "New event", close: house.clear, element: h("div", { class: "stack" }, h("h1", null, "New event"),
-        h("div", { class: "halves" }, form, house.element)) };
+    }
+
+    return h("form", { class: "stack", onsubmit: submit }, h("label", null, "Title", title),
+        h("div", { class: "line fields" }, h("label", null, "Start time", start),
+            h("label", { class: "short" }, "Currency", currency)),
+        plan.elements,
+        hasPolicy && h("details", null, h("summary", null, "Event-specific rules"), h("label", null, "Ruleset name", ruleset)),
+        fault, button);
+}
+
+export async function open() {
+    const [charts, policies] = await Promise.all([askAll("charts"), ask("policies").catch(() => [])]);
+    const pane = preview(), plan = new PlanPicker(charts, pane);
+    await plan.updatePreview();
+    return { title: "New event", close: pane.clear, element: h("div", { class: "stack" }, h("h1", null, "New event"),
+        h("div", { class: "halves" }, eventForm(plan, policies.length > 0), pane.element)) };
 }

@@ -27,119 +27,164 @@ function placeOf(error) {
     return found && { file: found[1], line: Number(found[2]) };
 }
 
-export async function open() {
-    /** @type {Record<string, string>} */
-    let files = {};
-    let file = MAIN, version = 0;
-    const result = h("div", { class: "stack" }), tabs = h("div", { class: "tabs files", role: "group",
-        "aria-label": "Files" }), history = h("ol", { class: "versions" });
-    const editor = createEditor({ name: "Policy source (Lua)", changed() { files[file] = editor.value; } });
+/** @param {string} text */
+const statusNote = (text) => h("p", { class: "note", role: "status" }, text);
 
-    /** @param {string} name */
-    function edit(name) {
-        file = name;
-        editor.value = files[name];
-        tabs.hidden = Object.keys(files).length < 2;
-        fill(tabs, Object.keys(files).sort().map((one) => h("button", { "aria-pressed": String(one === name),
-            onclick: () => edit(one) }, one)));
+/** The state of the view: the files being edited, the deployed version, and the actions that work on them. */
+class PolicyWorkspace {
+    /** The source of each file, including edits that have not been deployed. @type {Record<string, string>} */
+    #files = {};
+    #openFile = MAIN;
+    /** The active version. Deploys and rollbacks send it as `expect`, so they fail if another admin was faster. */
+    #version = 0;
+    result = h("div", { class: "stack" });
+    tabs = h("div", { class: "tabs files", role: "group", "aria-label": "Files" });
+    history = h("ol", { class: "versions" });
+    /** @type {ReturnType<typeof createEditor>} */
+    editor = createEditor({ name: "Policy source (Lua)", changed: () => { this.#files[this.#openFile] = this.editor.value; } });
+
+    /** Loads the version history and opens the active version in the editor. */
+    async load() {
+        await this.#loadHistory();
+        await this.#openVersion(this.#version);
     }
-    const source = () => JSON.stringify(files);
-    /** A mistake is shown where it is. @param {HTMLButtonElement} button @param {() => Promise<void>} work */
-    const run = (button, work) => carryOut(button, result, async () => {
-        editor.mark(0);
-        try {
-            await work();
-        } catch (error) {
-            const place = placeOf(error);
-            if (!place || files[place.file] === undefined) throw error;
-            edit(place.file);
-            editor.mark(place.line);
-            result.replaceChildren(problemBox(error, h("button", { onclick: () => editor.jump(place.line) },
-                `Go to line ${place.line}`)));
-        }
-    });
-    async function load() {
-        /** @type {Version[]} */
-        const versions = await ask("policies");
-        version = versions[0]?.version ?? 0;
-        fill(history, versions.map(entry), h("li", { class: version === 0 ? "active" : null }, h("strong", null, "default"),
-            h("span", { class: "soft small" }, "anyone can book any available seat"), version > 0 && back(0)));
+
+    /** @param {number} version */
+    async #openVersion(version) {
+        this.#files = await filesOf(version);
+        this.#showFile(MAIN);
     }
-    /** @param {number} to */
-    function back(to) {
-        const button = h("button", { "aria-label": `Roll back to ${to === 0 ? "the default" : `version ${to}`}` }, "Roll back");
-        button.onclick = () => run(button, async () => {
-            if (!await confirmed(`Roll back to ${to === 0 ? "the default rules" : `version ${to}`}?`, "Roll back",
-                { text: "The change takes effect immediately on all nodes." })) return;
-            const answer = await ask("rollback-policy", { version: to, expect: version });
-            await load();
-            files = await filesOf(answer.version);
-            edit(MAIN);
-            fill(result, h("p", { class: "note", role: "status" },
-                `Version ${answer.version} is active. It is a copy of ${to === 0 ? "the default" : `version ${to}`}.`));
+
+    /** Shows a file in the editor. Tabs appear if the policy has several files. @param {string} name */
+    #showFile(name) {
+        const names = Object.keys(this.#files).sort();
+        this.#openFile = name;
+        this.editor.value = this.#files[name];
+        this.tabs.hidden = names.length < 2;
+        fill(this.tabs, names.map((one) => h("button", { "aria-pressed": String(one === name),
+            onclick: () => this.#showFile(one) }, one)));
+    }
+
+    /** Returns a button that runs an action. If the action fails at a line of the policy, the editor marks that line.
+     * @param {string} label @param {Record<string, string>} attributes @param {() => Promise<void>} action */
+    actionButton(label, attributes, action) {
+        const button = h("button", attributes, label);
+        button.onclick = () => carryOut(button, this.result, async () => {
+            this.editor.mark(0);
+            try {
+                await action();
+            } catch (error) {
+                const at = placeOf(error);
+                if (!at || this.#files[at.file] === undefined) throw error;
+                this.#showFile(at.file);
+                this.editor.mark(at.line);
+                fill(this.result, problemBox(error,
+                    h("button", { onclick: () => this.editor.jump(at.line) }, `Go to line ${at.line}`)));
+            }
         });
         return button;
     }
-    /** @param {Version} one */
-    function entry(one) {
-        const name = one.restored !== undefined ? `${one.name || "unnamed"} (restored)` : one.name || "unnamed";
-        return h("li", { class: one.active ? "active" : null }, h("strong", null, `${one.version}  `, h("bdi", null, name)),
-            h("span", { class: "soft small" }, soon(one.time), one.author && [" by ", h("bdi", null, one.author)],
-                one.active && ", active"), !one.active && back(one.version));
+
+    async #loadHistory() {
+        /** @type {Version[]} */
+        const versions = await ask("policies");
+        this.#version = versions[0]?.version ?? 0;
+        fill(this.history, versions.map((version) => this.#historyItem(version)),
+            h("li", { class: this.#version === 0 ? "active" : null }, h("strong", null, "default"),
+                h("span", { class: "soft small" }, "anyone can book any available seat"),
+                this.#version > 0 && this.#rollbackButton(0)));
     }
 
-    const since = h("select", { id: "since", "aria-label": "Requests to rehearse" },
-        h("option", { value: "day" }, "Today's requests"),
-        h("option", { value: "week" }, "Last 7 days"), h("option", { value: "last" }, "Last 1,000 requests"));
-    const check = h("button", { id: "check" }, "Check"), rehearse = h("button", { id: "rehearse" }, "Rehearse"),
-        deploy = h("button", { class: "primary", id: "deploy" }, "Deploy");
-    check.onclick = () => run(check, async () => {
-        await ask("policy", { verb: "check", words: [source()] });
-        fill(result, h("p", { class: "note", role: "status" }, "The policy is valid and defines the rules for every event."));
-    });
-    rehearse.onclick = () => run(rehearse, async () => {
-        await ask("policy", { verb: "check", words: [source()] });
-        fill(result, h("p", { class: "soft", role: "status" }, "Replaying past requests. Sales are not affected…"));
+    /** @param {Version} entry */
+    #historyItem({ version, name, author, time, active, restored }) {
+        const label = (name || "unnamed") + (restored === undefined ? "" : " (restored)");
+        return h("li", { class: active ? "active" : null }, h("strong", null, `${version}  `, h("bdi", null, label)),
+            h("span", { class: "soft small" }, soon(time), author && [" by ", h("bdi", null, author)], active && ", active"),
+            !active && this.#rollbackButton(version));
+    }
+
+    /** Returns a button that deploys an earlier version again, after confirmation.
+     * @param {number} version @returns {HTMLButtonElement} */
+    #rollbackButton(version) {
+        const name = version === 0 ? "the default" : `version ${version}`;
+        return this.actionButton("Roll back", { "aria-label": `Roll back to ${name}` }, async () => {
+            if (!await confirmed(`Roll back to ${version === 0 ? "the default rules" : name}?`, "Roll back",
+                { text: "The change takes effect immediately on all nodes." })) return;
+            const deployed = await ask("rollback-policy", { version, expect: this.#version });
+            await this.#loadHistory();
+            await this.#openVersion(deployed.version);
+            fill(this.result, statusNote(`Version ${deployed.version} is active. It is a copy of ${name}.`));
+        });
+    }
+
+    /** Runs a subcommand of `policy` on the files in the editor. @param {string} verb @param {object} [options] */
+    #runPolicyCommand(verb, options) {
+        return ask("policy", { verb, words: [JSON.stringify(this.#files)], ...options });
+    }
+
+    /** Checks the edited policy without deploying it. */
+    async check() {
+        await this.#runPolicyCommand("check");
+        fill(this.result, statusNote("The policy is valid and defines the rules for every event."));
+    }
+
+    /** Replays past requests against the edited policy and shows the report.
+     * @param {string} period "day", "week", or "last" for the last 1,000 requests. */
+    async rehearse(period) {
+        await this.#runPolicyCommand("check");
+        fill(this.result, h("p", { class: "soft", role: "status" }, "Replaying past requests. Sales are not affected…"));
         const midnight = new Date().setHours(0, 0, 0, 0);
-        const range = since.value === "last" ? { last: 1000 } : { since: String(since.value === "day" ? midnight
-            : midnight - 6 * DAY_MS) };
-        const [report, events] = await Promise.all([ask("policy", { verb: "rehearse", words: [source()], ...range }),
-            askAll("events")]);
+        const range = period === "last" ? { last: 1000 } : { since: String(period === "day" ? midnight : midnight - 6 * DAY_MS) };
+        const [report, events] = await Promise.all([this.#runPolicyCommand("rehearse", range), askAll("events")]);
         const currencies = new Set(events.map((/** @type {any} */ event) => event.currency));
-        fill(result, rehearsalReport(report, currencies.size === 1 ? [...currencies][0] : null));
-    });
-    deploy.onclick = () => run(deploy, async () => {
-        await ask("policy", { verb: "check", words: [source()] });
-        const changes = await ask("policy", { verb: "diff", words: [source()] });
+        fill(this.result, rehearsalReport(report, currencies.size === 1 ? [...currencies][0] : null));
+    }
+
+    /** Shows how the edited policy differs from the active one, and deploys it after confirmation. */
+    async deploy() {
+        await this.#runPolicyCommand("check");
         const text = h("div", { class: "stack" },
             h("p", null, "The rules will apply to all new requests. Existing bookings are not affected."),
-            difference(changes));
+            difference(await this.#runPolicyCommand("diff")));
         if (!await confirmed("Deploy these rules?", "Deploy", { text })) return;
-        const answer = await ask("deploy-policy", { source: source(), expect: version });
-        await load();
-        fill(result, h("p", { class: "note", role: "status" }, answer.already ? "These rules are already active."
-            : `Version ${answer.version} is active on all nodes.`));
-    });
-
-    /** @param {string} rule */
-    function add(rule) {
-        const text = withRule(files[MAIN], rule);
-        if (text === null) return;
-        files[MAIN] = text;
-        edit(MAIN);
-        announce(`Added ${rule} to the policy`);
-        editor.jump(text.slice(0, text.indexOf(rule)).split("\n").length);
+        const deployed = await ask("deploy-policy", { source: JSON.stringify(this.#files), expect: this.#version });
+        await this.#loadHistory();
+        fill(this.result, statusNote(deployed.already ? "These rules are already active."
+            : `Version ${deployed.version} is active on all nodes.`));
     }
 
-    await load();
-    files = await filesOf(version);
-    edit(MAIN);
+    /** Inserts a rule into the main file and selects its line. @param {string} rule The rule's Lua source. */
+    addRule(rule) {
+        const source = withRule(this.#files[MAIN], rule);
+        if (source === null) return;
+        this.#files[MAIN] = source;
+        this.#showFile(MAIN);
+        announce(`Added ${rule} to the policy`);
+        this.editor.jump(source.slice(0, source.indexOf(rule)).split("\n").length);
+    }
+}
+
+/** Returns the Check, Rehearse and Deploy buttons. @param {PolicyWorkspace} workspace */
+function toolbar(workspace) {
+    const period = h("select", { id: "since", "aria-label": "Requests to rehearse" },
+        h("option", { value: "day" }, "Today's requests"), h("option", { value: "week" }, "Last 7 days"),
+        h("option", { value: "last" }, "Last 1,000 requests"));
+    return h("div", { class: "line" }, workspace.actionButton("Check", { id: "check" }, () => workspace.check()),
+        h("span", { class: "line group" },
+            workspace.actionButton("Rehearse", { id: "rehearse" }, () => workspace.rehearse(period.value)), period),
+        h("span", { class: "space" }),
+        workspace.actionButton("Deploy", { class: "primary", id: "deploy" }, () => workspace.deploy()));
+}
+
+export async function open() {
+    const workspace = new PolicyWorkspace();
+    await workspace.load();
     return { title: "Rules", element: h("div", { class: "stack" }, h("h1", null, "Rules"),
         h("p", { class: "soft" }, "Rules control who can book which seats, how long holds last, and what tickets cost."),
         h("div", { class: "rules-desk" },
-            h("div", { class: "stack" }, readyRules(add), tabs, editor.element, h("div", { class: "line" }, check,
-                h("span", { class: "line group" }, rehearse, since), h("span", { class: "space" }), deploy), result),
-            h("aside", { "aria-label": "Versions" }, h("h2", null, "Versions"), history))) };
+            h("div", { class: "stack" }, readyRules((rule) => workspace.addRule(rule)), workspace.tabs,
+                workspace.editor.element, toolbar(workspace), workspace.result),
+            h("aside", { "aria-label": "Versions" }, h("h2", null, "Versions"), workspace.history))) };
 }
 
 /** Renders the output of `policy diff`, with added and removed lines highlighted. @param {string} text */
