@@ -8,15 +8,15 @@
 (() => {
     const script = document.currentScript;
     if (!(script instanceof HTMLScriptElement) || customElements.get("usher-seats")) return;
-    const home = new URL(".", script.src); // The shop may be under a sub-path.
+    const shopUrl = new URL(".", script.src); // The shop may be under a sub-path.
 
     class UsherSeats extends HTMLElement {
         static observedAttributes = ["event"];
         #frame = document.createElement("iframe");
 
         /** Handles a message from the iframe: a new height, or a step of the purchase. @param {MessageEvent} message */
-        #hear = (message) => {
-            if (message.source !== this.#frame.contentWindow || message.origin !== home.origin) return;
+        #handleMessage = (message) => {
+            if (message.source !== this.#frame.contentWindow || message.origin !== shopUrl.origin) return;
             const { usher, ...detail } = message.data ?? {};
             if (usher === "height") this.#frame.style.height = `${Math.min(Math.max(Number(detail.height) || 0, 320), 4000)}px`;
             else if (["held", "checkout", "booked"].includes(usher)) {
@@ -29,16 +29,16 @@
             Object.assign(this.#frame.style, { width: "100%", height: "720px", border: "0", display: "block" });
             this.#frame.title = this.getAttribute("title") ?? "Tickets";
             this.#frame.allow = "clipboard-write";
-            addEventListener("message", this.#hear);
+            addEventListener("message", this.#handleMessage);
             this.append(this.#frame);
             this.attributeChangedCallback();
         }
 
-        disconnectedCallback() { removeEventListener("message", this.#hear); }
+        disconnectedCallback() { removeEventListener("message", this.#handleMessage); }
 
         attributeChangedCallback() {
             const event = this.getAttribute("event");
-            if (this.isConnected) this.#frame.src = home.href + (event ? `events/${encodeURIComponent(event)}` : "");
+            if (this.isConnected) this.#frame.src = shopUrl.href + (event ? `events/${encodeURIComponent(event)}` : "");
         }
     }
     customElements.define("usher-seats", UsherSeats);

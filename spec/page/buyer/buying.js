@@ -78,11 +78,11 @@ exports.rivals = async ({ buyer, open }) => {
     const releases = await Promise.all([ann, bob].map((page) => delay(page, "**/shop/hold")));
     for (const page of [ann, bob]) await page.getByRole("gridcell", wanted).click();
     for (const release of releases) release();
-    const refused = (/** @type {import("playwright-core").Page} */ page) =>
+    const rejection = (/** @type {import("playwright-core").Page} */ page) =>
         page.getByRole("group", { name: "Selection unavailable" });
-    const loser = await Promise.any([ann, bob].map((page) => refused(page).waitFor().then(() => page)));
-    await refused(loser).getByText("Row A, seat 5 is no longer available.").waitFor();
-    await refused(loser).getByRole("button", { name: /^Select Row A, seat/ }).click();
+    const loser = await Promise.any([ann, bob].map((page) => rejection(page).waitFor().then(() => page)));
+    await rejection(loser).getByText("Row A, seat 5 is no longer available.").waitFor();
+    await rejection(loser).getByRole("button", { name: /^Select Row A, seat/ }).click();
     await loser.getByRole("region", { name: "Your seats" }).getByText(/^Row A, seat [46]$/).waitFor();
     const winner = loser === ann ? bob : ann;
     await winner.getByRole("region", { name: "Your seats" }).getByText("Row A, seat 5").waitFor();

@@ -15,7 +15,7 @@ async function createReader(page) {
         }
     }
     /** Where the keyboard is, as the accessibility tree has it. */
-    async function here() {
+    async function focused() {
         const { result } = await tree.send("Runtime.evaluate", { expression: "document.activeElement" });
         const { nodes: [node] } = await tree.send("Accessibility.getPartialAXTree",
             { objectId: result.objectId, fetchRelatives: false });
@@ -23,10 +23,10 @@ async function createReader(page) {
         return { role: String(node.role?.value), name: String(node.name?.value ?? ""), states };
     }
     /** Presses Tab until it stands on something of that role and name. @param {string} role @param {RegExp} name */
-    async function find(role, name) {
+    async function tabTo(role, name) {
         const heard = [];
         for (let i = 0; i < 40; i++) {
-            const at = await here();
+            const at = await focused();
             heard.push(`${at.role} "${at.name}"`);
             if (at.role === role && name.test(at.name)) return at;
             await press("Tab");
@@ -34,14 +34,14 @@ async function createReader(page) {
         throw new Error(`no ${role} ${name} within 40 keys; heard:\n${heard.join("\n")}`);
     }
     /** Waits until the page has led the keyboard there. @param {string} role @param {RegExp} name */
-    async function isLedTo(role, name) {
+    async function waitForFocus(role, name) {
         const end = Date.now() + 20000;
-        for (let at = await here(); at.role !== role || !name.test(at.name); at = await here()) {
+        for (let at = await focused(); at.role !== role || !name.test(at.name); at = await focused()) {
             if (Date.now() > end) throw new Error(`the keyboard is at ${at.role} "${at.name}", not at ${role} ${name}`);
         }
     }
     /** Waits until a live region says it. @param {RegExp} text */
-    async function hears(text) {
+    async function waitForAnnouncement(text) {
         const end = Date.now() + 20000;
         for (let said = ""; !text.test(said);) {
             if (Date.now() > end) throw new Error(`nobody said ${text}, but: ${said}`);
@@ -52,18 +52,18 @@ async function createReader(page) {
             said = nodes.filter((node) => below.has(node.nodeId)).map((node) => node.name?.value ?? "").join("\n");
         }
     }
-    return { press, here, find, isLedTo, hears, keys: () => keys,
+    return { press, focused, tabTo, waitForFocus, waitForAnnouncement, keys: () => keys,
         /** Words are typed by everybody alike, so they do not count. @param {string} text */
         write: (text) => page.keyboard.type(text) };
 }
 
 /** Fills in who comes, and books. @param {Awaited<ReturnType<typeof createReader>>} reader */
 async function checkOut(reader) {
-    await reader.find("textbox", /^Name/);
+    await reader.tabTo("textbox", /^Name/);
     await reader.write("Ben Okafor");
     await reader.press("Tab");
     await reader.write("ben@example.com");
-    const consent = await reader.find("checkbox", /may store my name/);
+    const consent = await reader.tabTo("checkbox", /may store my name/);
     assert.equal(consent.states.checked, "false");
     await reader.press("Space");
     await reader.press("Enter");
@@ -74,22 +74,22 @@ exports.party = async ({ buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/");
     const reader = await createReader(page);
-    await reader.find("link", /The Seagull/);
+    await reader.tabTo("link", /The Seagull/);
     await reader.press("Enter");
     await page.waitForURL("**/events/2");
     await page.locator("main[aria-busy=false]").waitFor();
-    await reader.find("spinbutton", /^Full price/);
+    await reader.tabTo("spinbutton", /^Full price/);
     await reader.write("5"); // four friends and the companion
-    await reader.find("spinbutton", /^Wheelchair spaces/);
+    await reader.tabTo("spinbutton", /^Wheelchair spaces/);
     await reader.write("1");
     await reader.press("Enter");
-    await reader.hears(/^Reserved for you: Row K, seat 1; .*€278\.50\.$/m);
-    await reader.find("button", /^Continue$/);
+    await reader.waitForAnnouncement(/^Reserved for you: Row K, seat 1; .*€278\.50\.$/m);
+    await reader.tabTo("button", /^Continue$/);
     await reader.press("Enter");
     await page.waitForURL("**/orders/*");
     await page.locator("main[aria-busy=false]").waitFor();
     await checkOut(reader);
-    await reader.isLedTo("heading", /The Seagull/);
+    await reader.waitForFocus("heading", /The Seagull/);
     const order = (await command("orders", { event: "2" })).find((/** @type {any} */ one) => one.metadata?.name === "Ben Okafor");
     assert.equal(order.status, "booked");
     assert.deepEqual(order.seats.map((/** @type {any} */ place) => [place.seat, place.type].join("=")).sort(),
@@ -102,19 +102,19 @@ exports.map = async ({ buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/1");
     const reader = await createReader(page);
-    const first = await reader.find("gridcell", / available$/);
+    const first = await reader.tabTo("gridcell", / available$/);
     assert.match(first.name, /^Row A, seat 1, Stalls, 68 euros, available$/);
     await reader.press("ArrowDown");
     await reader.press("ArrowRight");
-    const seat = await reader.here();
+    const seat = await reader.focused();
     assert.match(seat.name, /^Row B, seat \d, Stalls, 68 euros, available$/);
     await reader.press("Enter");
     await reader.press("ArrowRight");
     await reader.press("Enter");
-    await reader.hears(/Reserved for you: Row B, seat \d; Row B, seat \d\. €139\.00\./);
-    const mine = await reader.here();
+    await reader.waitForAnnouncement(/Reserved for you: Row B, seat \d; Row B, seat \d\. €139\.00\./);
+    const mine = await reader.focused();
     assert.deepEqual([mine.role, mine.states.selected], ["gridcell", true]);
-    await reader.find("button", /^Continue$/);
+    await reader.tabTo("button", /^Continue$/);
     await reader.press("Enter");
     await page.waitForURL("**/orders/*");
     await page.locator("main[aria-busy=false]").waitFor();

@@ -6,39 +6,39 @@ const { source } = require("axe-core");
 
 /** @typedef {import("playwright-core").Page} Page */
 
-/** Goes through all views of an event; `look` is called at each.
+/** Goes through all views of an event; `inspect` is called at each.
  * @param {any} tools @param {Page} page @param {string} event with free seats @param {string} name of the buyer
- * @param {(view: string) => Promise<void>} look */
-async function visitAll({ open }, page, event, name, look) {
+ * @param {(view: string) => Promise<void>} inspect */
+async function visitAll({ open }, page, event, name, inspect) {
     await open(page, "/");
-    await look("events");
+    await inspect("events");
     await open(page, `/events/${event}`);
-    await look("event");
+    await inspect("event");
     await page.getByRole("button", { name: "Find seats" }).click();
     await page.getByRole("region", { name: "Your seats" }).getByText("Total").waitFor();
-    await look("event with seats");
+    await inspect("event with seats");
     await page.getByRole("button", { name: "Continue" }).click();
     await page.getByRole("textbox", { name: "Name" }).waitFor();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await look("checkout with faults");
+    await inspect("checkout with faults");
     await page.getByRole("textbox", { name: "Name" }).fill(name);
     await page.getByRole("textbox", { name: "Email" }).fill("eve@example.com");
     await page.getByRole("checkbox").click();
     await page.getByRole("button", { name: /^Book/ }).click();
     await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
-    await look("ticket");
+    await inspect("ticket");
 }
 
 exports.axe = async (/** @type {any} */ tools) => {
     const { buyer, open } = tools;
     /** @type {string[]} */
     const found = [];
-    let looks = 0;
+    let inspected = 0;
     for (const [colorScheme, phone] of [["light", false], ["dark", true]]) {
         /** @type {Page} */
         const page = await buyer({ phone, colorScheme });
-        const look = async (/** @type {string} */ view) => {
-            looks++;
+        const inspect = async (/** @type {string} */ view) => {
+            inspected++;
             await page.evaluate(source);
             const { violations, passes } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
             assert.ok(passes.length > 10, `${view}: axe has looked at nothing`);
@@ -47,14 +47,14 @@ exports.axe = async (/** @type {any} */ tools) => {
                     .map((/** @type {any} */ node) => `${node.html.slice(0, 160)} ${node.failureSummary}`).join("\n    ")}`);
             }
         };
-        await visitAll(tools, page, "1", "Eve", look);
+        await visitAll(tools, page, "1", "Eve", inspect);
         for (const [view, path] of [["sold out", "/events/3"], ["areas", "/events/4"], ["nothing", "/events/none"]]) {
             await open(page, path);
-            await look(view);
+            await inspect(view);
         }
     }
     assert.equal(found.join("\n"), "");
-    console.log(`axe: no finding in ${looks} looks at views`);
+    console.log(`axe: no finding in ${inspected} looks at views`);
 };
 
 const HOSTILE = "<script>alert(1)</script>\"><img src=x onerror=alert(2)> \u202Eשלום مرحبا\u202C " + "🎭".repeat(200);

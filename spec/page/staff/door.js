@@ -3,7 +3,7 @@ const assert = require("node:assert");
 const box = require("./box.js");
 
 /** Puts a page on duty at a door. */
-async function onDuty(visit, event, door, node) {
+async function startCheckIn(visit, event, door, node) {
     const page = await visit("/staff/door", { node });
     await page.getByLabel("Event").selectOption(event);
     await page.getByLabel("Door name").fill(door);
@@ -11,7 +11,7 @@ async function onDuty(visit, event, door, node) {
     await page.getByLabel("Ticket, seat or name").waitFor();
     return page;
 }
-const verdict = (page) => page.locator(".verdict h1").textContent();
+const resultHeading = (page) => page.locator(".verdict h1").textContent();
 
 /** Two doors, through different nodes, at the same moment: one lets the party in, the other tells who was quicker. */
 exports.once = async (tools) => {
@@ -20,20 +20,20 @@ exports.once = async (tools) => {
     for (let i = 1; i <= 10; i++) orders.push(await command("book", { event, customer: `c${i}`,
         seats: [`A${i}`, `B${i}`] }, i % 3));
     for (const [i, { order }] of orders.slice(1).entries()) {
-        const answers = await Promise.all([0, 1, 2].map((node) => command("admit", { order, event, door: `door-${node}` },
+        const responses = await Promise.all([0, 1, 2].map((node) => command("admit", { order, event, door: `door-${node}` },
             (node + i) % 3)));
-        assert.equal(answers.filter((one) => one.admitted === 2).length, 1, JSON.stringify(answers));
-        assert.equal(answers.filter((one) => one.code === "CONFLICT").length, 2, JSON.stringify(answers));
+        assert.equal(responses.filter((one) => one.admitted === 2).length, 1, JSON.stringify(responses));
+        assert.equal(responses.filter((one) => one.code === "CONFLICT").length, 2, JSON.stringify(responses));
     }
-    const doors = await Promise.all([onDuty(visit, event, "north", 1), onDuty(visit, event, "south", 2)]);
+    const doors = await Promise.all([startCheckIn(visit, event, "north", 1), startCheckIn(visit, event, "south", 2)]);
     await Promise.all(doors.map((page) => page.goto(page.url().replace(/door$/, `door/${orders[0].order}`))));
-    const words = await Promise.all(doors.map(verdict));
-    assert.deepEqual([...words].sort(), ["Admit 2", "Already checked in"]);
+    const headings = await Promise.all(doors.map(resultHeading));
+    assert.deepEqual([...headings].sort(), ["Admit 2", "Already checked in"]);
 
     // The one who was let in loads the page again: it is the same visit, and no second admission.
-    const first = doors[words.indexOf("Admit 2")];
+    const first = doors[headings.indexOf("Admit 2")];
     await first.reload();
-    assert.equal(await verdict(first), "Admit 2");
+    assert.equal(await resultHeading(first), "Admit 2");
 };
 
 /** A hand scanner types the ticket's code and Enter, on a keyboard of any country. */
@@ -43,7 +43,7 @@ exports.scans = async (tools) => {
     const book = (values) => command("book", { event, customer: "ann", metadata: { name: "Ann Baker" }, ...values });
     const { order } = await book({ seats: ["C1", "C2", "C3"] }), tomorrow = await book({ event: other, seats: ["C1"] });
     const held = await command("hold", { event, customer: "bob", seats: ["D1"] });
-    const page = await onDuty(visit, event, "north", 0);
+    const page = await startCheckIn(visit, event, "north", 0);
     /** @param {string} text @param {string} word */
     async function scan(text, word) {
         await page.keyboard.type(`${text}\n`); // the field has the focus by itself

@@ -9,21 +9,21 @@ const [file, scene, ...urls] = process.argv.slice(2);
 
 /** What a page says that must not be: errors of scripts, and what its Content-Security-Policy refuses.
  * @type {string[]} */
-const faults = [];
+const pageErrors = [];
 
 /** @param {import("playwright-core").Page} page */
-function watch(page) {
+function collectErrors(page) {
     page.setDefaultTimeout(20000);
-    page.on("pageerror", (error) => faults.push(error.stack ?? error.message));
+    page.on("pageerror", (error) => pageErrors.push(error.stack ?? error.message));
     page.on("console", (message) => {
-        if (message.type() === "error" && !message.text().startsWith("Failed to load resource")) faults.push(message.text());
+        if (message.type() === "error" && !message.text().startsWith("Failed to load resource")) pageErrors.push(message.text());
     });
 }
 
-/** A command of the node's operator: its answer, or the problem. @param {string} word @param {object} [values] */
-async function command(word, values = {}, node = 0) {
+/** A command of the node's operator: its answer, or the problem. @param {string} name @param {object} [values] */
+async function command(name, values = {}, node = 0) {
     const key = process.env.USHER_KEY;
-    const response = await fetch(`${urls[node]}/v1/${word}`, { method: "POST", body: JSON.stringify(values),
+    const response = await fetch(`${urls[node]}/v1/${name}`, { method: "POST", body: JSON.stringify(values),
         headers: { "Content-Type": "application/json", ...key && { Authorization: `Bearer ${key}` } } });
     return response.json();
 }
@@ -35,7 +35,7 @@ async function main() {
     async function buyer({ phone = false, node = 0, ...options } = {}) {
         const context = await browser.newContext({ locale: "en-GB", baseURL: urls[node], hasTouch: phone, isMobile: phone,
             viewport: phone ? { width: 390, height: 844 } : { width: 1280, height: 800 }, ...options });
-        context.on("page", watch);
+        context.on("page", collectErrors);
         return context.newPage();
     }
     /** Opens an address and waits until its view is there. @param {import("playwright-core").Page} page @param {string} path */
@@ -47,7 +47,7 @@ async function main() {
     const shown = (page) => page.locator("main[aria-busy=false]").waitFor();
     try {
         await require(resolve(file))[scene]({ browser, buyer, open, shown, command, urls });
-        if (faults.length > 0) throw new Error(`the page has faults:\n${faults.join("\n")}`);
+        if (pageErrors.length > 0) throw new Error(`the page has faults:\n${pageErrors.join("\n")}`);
     } finally {
         await browser.close();
     }

@@ -7,7 +7,7 @@ const SVG = "http://www.w3.org/2000/svg";
 
 /** Sets attributes on an element. Names that start with "on" add event listeners.
  * @param {Element} element @param {Record<string, any>} attributes */
-function adorn(element, attributes) {
+function setAttributes(element, attributes) {
     for (const [name, value] of Object.entries(attributes)) {
         if (value === undefined || value === null || value === false) continue;
         if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
@@ -25,7 +25,7 @@ function adorn(element, attributes) {
  * @returns {HTMLElementTagNameMap[T]} */
 export function h(tag, attributes, ...children) {
     const element = document.createElement(tag);
-    if (attributes) adorn(element, attributes);
+    if (attributes) setAttributes(element, attributes);
     put(element, ...children);
     return element;
 }
@@ -38,7 +38,7 @@ export function h(tag, attributes, ...children) {
  * @returns {SVGElementTagNameMap[T]} */
 export function svg(tag, attributes, ...children) {
     const element = document.createElementNS(SVG, tag);
-    if (attributes) adorn(element, attributes);
+    if (attributes) setAttributes(element, attributes);
     put(element, ...children);
     return element;
 }
@@ -62,18 +62,18 @@ export function fill(parent, ...children) {
 
 /** Sets an attribute, or removes it if the value is null or false.
  * @param {Element} element @param {string} name @param {string|number|boolean|null} value */
-export function mark(element, name, value) {
+export function setAttribute(element, name, value) {
     if (value === null || value === false) element.removeAttribute(name);
     else element.setAttribute(name, value === true ? "" : String(value));
 }
 
 /** Announces a message to screen readers through a live region, without moving the focus.
- * @param {string} text @param {"polite"|"assertive"} [how] */
-export function announce(text, how = "polite") {
-    const id = `announce-${how}`;
+ * @param {string} text @param {"polite"|"assertive"} [politeness] */
+export function announce(text, politeness = "polite") {
+    const id = `announce-${politeness}`;
     let region = document.getElementById(id);
     if (!region) {
-        region = h("div", { id, class: "unseen", "aria-live": how, role: how === "polite" ? "status" : "alert" });
+        region = h("div", { id, class: "unseen", "aria-live": politeness, role: politeness === "polite" ? "status" : "alert" });
         document.body.append(region);
     }
     // Each message gets a new paragraph, so that screen readers also announce a repeated message.

@@ -3,7 +3,7 @@
  *
  * A stream can fail without an error: a proxy may buffer it, or its node may hang. An idle stream therefore carries heartbeats,
  * and a silent one is reopened. As long as no stream delivers anything, the seats are polled. */
-import { Problem, request, setTrouble } from "./api.js";
+import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
 
 /** A change in availability: either `seat` has a new status, or `count` places in `area` changed from `was` to `status`.
@@ -47,7 +47,7 @@ export function follow(path, after, on) {
     }
     /** @param {MessageEvent<string>} message */
     function receive(message) {
-        if (!delivered) setTrouble(false);
+        if (!delivered) setUnreachable(false);
         delivered = true;
         schedule(SILENCE_MS, recover);
         apply(JSON.parse(message.data));

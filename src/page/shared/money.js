@@ -7,7 +7,7 @@ const formats = new Map();
 
 /** Returns a cached number format for a currency.
  * @param {string} currency @param {"symbol"|"name"} display @param {number} digits The number of decimal places to show. */
-function formatOf(currency, display, digits) {
+function numberFormat(currency, display, digits) {
     const key = `${locale()} ${currency} ${display} ${digits}`;
     let format = formats.get(key);
     if (!format) {
@@ -21,17 +21,17 @@ function formatOf(currency, display, digits) {
 /** Formats an amount given in minor units. The exponent comes from Usher's ISO 4217 table, because browsers know only how many
  * decimal places are customary.
  * @param {number} minor @param {string|null|undefined} currency @param {"symbol"|"name"} display */
-function write(minor, currency, display) {
+function formatAmount(minor, currency, display) {
     if (!currency) return new Intl.NumberFormat(locale()).format(minor);
     const exponent = EXPONENTS[currency] ?? 2, amount = minor / 10 ** exponent;
     // A screen reader should say "35 euros", not "35.00 euros".
-    return formatOf(currency, display, display === "name" && Number.isInteger(amount) ? 0 : exponent).format(amount);
+    return numberFormat(currency, display, display === "name" && Number.isInteger(amount) ? 0 : exponent).format(amount);
 }
 
 /** Returns "€35.00" for 3500 EUR, or a plain number if there is no currency.
  * @param {number} minor The amount in minor units. @param {string|null} [currency] */
-export function money(minor, currency) { return write(minor, currency, "symbol"); }
+export function money(minor, currency) { return formatAmount(minor, currency, "symbol"); }
 
 /** Returns an amount such as "35 euros", for screen readers.
  * @param {number} minor @param {string|null} [currency] */
-export function moneyInWords(minor, currency) { return write(minor, currency, "name"); }
+export function moneyInWords(minor, currency) { return formatAmount(minor, currency, "name"); }

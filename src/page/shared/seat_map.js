@@ -4,18 +4,18 @@
  *
  * A seat's state is never shown by color alone: unavailable seats are smaller, and selected seats have a check mark. */
 import { h } from "./dom.js";
-import { placeHouse } from "./map/house.js";
+import { buildGeometry } from "./map/house.js";
 import { createPicture } from "./map/paint.js";
 import { seatByKey } from "./map/steps.js";
 import { Viewport } from "./map/view.js";
-import { say } from "./text.js";
+import { translate } from "./text.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
-/** @typedef {import("./map/house.js").Seat} HouseSeat */
+/** @typedef {import("./map/house.js").Seat} PlacedSeat */
 /** @typedef {import("./map/house.js").Area} Area */
 /** A seat as it is passed to the callbacks. `state` is "free" or the seat's value in `taken`. `mine` is true if the current
  * customer holds the seat.
- * @typedef {HouseSeat & { state: string, selected: boolean, mine: boolean }} MapSeat */
+ * @typedef {PlacedSeat & { state: string, selected: boolean, mine: boolean }} MapSeat */
 /** @typedef {object} Options
  * @property {Layout} layout
  * @property {Record<string, string>} taken The state of every seat that is not available, by label.
@@ -31,15 +31,15 @@ import { say } from "./text.js";
 
 const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
 const NUMBER_PX = 19; // The smallest seat that shows its number. The digits are then 9 px high.
-const SMALL_HOUSE = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
-const ROWS_AT_ONCE = 12; // How many rows of a large map get their numbers and cells in one animation frame.
+const SMALL_MAP_SEATS = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
+const ROWS_PER_FRAME = 12; // How many rows of a large map get their numbers and cells in one animation frame.
 
 /** Tracks which seats are taken, selected or held by the customer, and which rows must be redrawn as a result. */
 class SeatStates {
     /** The indexes of the rows that changed since they were last drawn. @type {Set<number>} */
     dirtyRows = new Set();
 
-    /** @param {Options} options @param {ReadonlyMap<string, HouseSeat>} seats All seats, by label. */
+    /** @param {Options} options @param {ReadonlyMap<string, PlacedSeat>} seats All seats, by label. */
     constructor(options, seats) {
         this.options = options;
         this.seats = seats;
@@ -48,16 +48,16 @@ class SeatStates {
         this.mine = new Set(options.mine);
     }
 
-    /** Returns the state in which a seat is drawn. The customer's own seats count as free. @param {HouseSeat} seat */
+    /** Returns the state in which a seat is drawn. The customer's own seats count as free. @param {PlacedSeat} seat */
     stateOf(seat) { return this.mine.has(seat.label) ? "free" : this.taken.get(seat.label) ?? "free"; }
 
-    /** Returns a copy of a seat with its current state, for the callbacks. @param {HouseSeat} seat @returns {MapSeat} */
+    /** Returns a copy of a seat with its current state, for the callbacks. @param {PlacedSeat} seat @returns {MapSeat} */
     withState(seat) {
         return { ...seat, state: this.taken.get(seat.label) ?? "free", selected: this.selected.has(seat.label),
             mine: this.mine.has(seat.label) };
     }
 
-    /** @param {HouseSeat} seat */
+    /** @param {PlacedSeat} seat */
     canSelect(seat) {
         return this.options.canSelect ? this.options.canSelect(this.withState(seat))
             : this.selected.has(seat.label) || this.stateOf(seat) === "free";
@@ -94,15 +94,15 @@ class SeatStates {
 }
 
 /** Draws a venue with its seats in their current states.
- * @param {import("./map/house.js").House} house @param {SeatStates} states @param {Options} options */
-function drawSeats(house, states, options) {
-    const categories = [...new Set([...options.categories ?? [], ...house.seats.map((seat) => seat.category)])];
+ * @param {import("./map/house.js").Geometry} geometry @param {SeatStates} states @param {Options} options */
+function drawSeats(geometry, states, options) {
+    const categories = [...new Set([...options.categories ?? [], ...geometry.seats.map((seat) => seat.category)])];
     const colors = new Map(categories.map((name, i) => [name, i]));
-    return createPicture(house, {
+    return createPicture(geometry, {
         stateOf: (seat) => states.stateOf(seat),
         canSelect: (seat) => states.canSelect(seat),
         isSelected: (seat) => states.selected.has(seat.label),
-        colourOf: (seat) => colors.get(seat.category) ?? 0,
+        colorOf: (seat) => colors.get(seat.category) ?? 0,
         describe: (seat) => options.describe(states.withState(seat)),
     });
 }
@@ -112,22 +112,22 @@ function zoomButtons(view) {
     /** @param {string} symbol @param {string} name @param {() => void} onclick */
     const button = (symbol, name, onclick) =>
         h("button", { type: "button", tabindex: -1, "aria-label": name, title: name, onclick }, symbol);
-    return h("div", { class: "map-buttons" }, button("+", say("zoom-in"), () => view.zoom(1.6)),
-        button("−", say("zoom-out"), () => view.zoom(1 / 1.6)), button("⤢", say("zoom-all"), () => view.fit()));
+    return h("div", { class: "map-buttons" }, button("+", translate("zoom-in"), () => view.zoom(1.6)),
+        button("−", translate("zoom-out"), () => view.zoom(1 / 1.6)), button("⤢", translate("zoom-all"), () => view.fit()));
 }
 
 /** Connects the drawing, the viewport and the seat states, and handles the user's input. */
 class SeatMap {
     #options;
-    #house;
+    #geometry;
     #states;
     #picture;
     #view;
     #tooltip = h("div", { class: "map-hint", "aria-hidden": "true", hidden: true });
-    /** The seat under the mouse pointer. @type {HouseSeat|undefined} */
+    /** The seat under the mouse pointer. @type {PlacedSeat|undefined} */
     #hovered;
     /** The seat that is the map's tab stop. It is undefined if the chart has only standing areas.
-     * @type {HouseSeat|undefined} */
+     * @type {PlacedSeat|undefined} */
     #current;
     /** The x coordinate that the Up and Down keys stay close to. */
     #column = 0;
@@ -138,18 +138,19 @@ class SeatMap {
 
     /** @param {Options} options */
     constructor(options) {
-        const house = this.#house = placeHouse(options.layout);
+        const geometry = this.#geometry = buildGeometry(options.layout);
         this.#options = options;
-        /** All seats, by label. @type {ReadonlyMap<string, HouseSeat>} */
-        this.seats = new Map(house.seats.map((seat) => [seat.label, seat]));
+        /** All seats, by label. @type {ReadonlyMap<string, PlacedSeat>} */
+        this.seats = new Map(geometry.seats.map((seat) => [seat.label, seat]));
         this.#states = new SeatStates(options, this.seats);
-        this.#picture = drawSeats(house, this.#states, options);
-        this.#current = house.seats.find((seat) => this.#states.stateOf(seat) === "free") ?? house.seats[0];
+        this.#picture = drawSeats(geometry, this.#states, options);
+        this.#current = geometry.seats.find((seat) => this.#states.stateOf(seat) === "free") ?? geometry.seats[0];
         this.#column = this.#current?.x ?? 0;
 
-        const grid = h("div", { class: "map-frame", role: "grid", "aria-label": options.name ?? say("map"),
-            "aria-rowcount": house.rows.length, "aria-multiselectable": "true" }, this.#picture.element);
-        this.#view = new Viewport(grid, this.#picture.element, house.box, house.seats.length > SMALL_HOUSE, (box, px) => {
+        const grid = h("div", { class: "map-frame", role: "grid", "aria-label": options.name ?? translate("map"),
+            "aria-rowcount": geometry.rows.length, "aria-multiselectable": "true" }, this.#picture.element);
+        this.#view = new Viewport(grid, this.#picture.element, geometry.box, geometry.seats.length > SMALL_MAP_SEATS,
+            (box, px) => {
             [this.#visible, this.#seatPx] = [box, px];
             this.element.classList.toggle("far", px < NUMBER_PX);
             this.#scheduleRender();
@@ -177,11 +178,11 @@ class SeatMap {
         dirtyRows.clear();
         const isVisible = (/** @type {typeof visible} */ box) => box.right > visible.left && box.left < visible.right
             && box.bottom > visible.top && box.top < visible.bottom;
-        const small = this.#house.seats.length <= SMALL_HOUSE;
+        const small = this.#geometry.seats.length <= SMALL_MAP_SEATS;
         const done = this.#picture.updateDetails({
             needsNumbers: (_, box) => seatPx >= NUMBER_PX && isVisible(box),
             needsCells: (row, box) => small || row === this.#current?.row || (seatPx >= CLICK_PX * 0.7 && isVisible(box)),
-            limit: small ? 60 : ROWS_AT_ONCE,
+            limit: small ? 60 : ROWS_PER_FRAME,
         });
         if (this.#current) this.#picture.cellOf(this.#current).setAttribute("tabindex", "0");
         if (!done) this.#scheduleRender();
@@ -191,17 +192,17 @@ class SeatMap {
     #seatOfCell(target) {
         const cell = target instanceof Element ? target.closest(".cell") : null;
         if (!cell) return undefined;
-        return this.#house.rows[Number(cell.getAttribute("data-row"))].seats[Number(cell.getAttribute("data-at"))];
+        return this.#geometry.rows[Number(cell.getAttribute("data-row"))].seats[Number(cell.getAttribute("data-at"))];
     }
 
     /** Returns the point of the map that was clicked, in seat widths. @param {MouseEvent} event */
     #pointOf(event) {
         const box = this.#picture.element.getBoundingClientRect();
-        return { x: this.#house.box.left + (event.clientX - box.left) / this.#view.scale,
-            y: this.#house.box.top + (event.clientY - box.top) / this.#view.scale };
+        return { x: this.#geometry.box.left + (event.clientX - box.left) / this.#view.scale,
+            y: this.#geometry.box.top + (event.clientY - box.top) / this.#view.scale };
     }
 
-    /** Makes a seat the map's only tab stop and returns its cell. @param {HouseSeat} seat */
+    /** Makes a seat the map's only tab stop and returns its cell. @param {PlacedSeat} seat */
     #setTabStop(seat) {
         if (this.#current) this.#picture.cellOf(this.#current).setAttribute("tabindex", "-1");
         this.#current = seat;
@@ -210,13 +211,13 @@ class SeatMap {
         return cell;
     }
 
-    /** Moves the keyboard focus to a seat and brings it into view. @param {HouseSeat} seat */
+    /** Moves the keyboard focus to a seat and brings it into view. @param {PlacedSeat} seat */
     #focusSeat(seat) {
         this.#setTabStop(seat).focus({ preventScroll: true });
         this.#view.show([seat], NUMBER_PX + 3);
     }
 
-    /** Calls onSelect for a seat if the seat can be selected. @param {HouseSeat} seat */
+    /** Calls onSelect for a seat if the seat can be selected. @param {PlacedSeat} seat */
     #activate(seat) {
         if (this.#states.canSelect(seat)) this.#options.onSelect(this.#states.withState(seat));
     }
@@ -228,7 +229,8 @@ class SeatMap {
         const point = this.#pointOf(event), { x, y } = point, seatPx = this.#seatPx;
         // A fast click can arrive before the row has cells, so the seat is also looked up by position.
         const seat = this.#seatOfCell(event.target)
-            ?? (byPointer ? this.#house.seats.find((one) => Math.abs(one.x - x) < 0.5 && Math.abs(one.y - y) < 0.5) : undefined);
+            ?? (byPointer ? this.#geometry.seats.find((one) => Math.abs(one.x - x) < 0.5 && Math.abs(one.y - y) < 0.5)
+                : undefined);
         if (byPointer && seatPx < CLICK_PX && /** @type {PointerEvent} */ (event).pointerType !== "mouse") {
             this.#view.zoom(CLICK_PX * 1.6 / seatPx, point);
         } else if (seat) {
@@ -237,7 +239,7 @@ class SeatMap {
         } else if (byPointer && seatPx < CLICK_PX * 0.7) {
             this.#view.zoom(CLICK_PX * 1.3 / seatPx, point);
         } else {
-            const area = this.#house.areas.find((one) => x > one.left && x < one.right && y > one.top && y < one.bottom);
+            const area = this.#geometry.areas.find((one) => x > one.left && x < one.right && y > one.top && y < one.bottom);
             if (area) this.#options.onArea?.(area);
         }
     }
@@ -251,7 +253,7 @@ class SeatMap {
         else if (key === "0") this.#view.fit();
         else if (key === "Enter" || key === " ") this.#activate(current);
         else {
-            const seat = seatByKey(this.#house, current, event, this.#column, (one) => this.#states.stateOf(one) === "free");
+            const seat = seatByKey(this.#geometry, current, event, this.#column, (one) => this.#states.stateOf(one) === "free");
             if (!seat) return;
             if (key !== "ArrowUp" && key !== "ArrowDown") this.#column = seat.x;
             this.#focusSeat(seat);
@@ -259,7 +261,7 @@ class SeatMap {
         event.preventDefault();
     }
 
-    /** @param {HouseSeat} seat */
+    /** @param {PlacedSeat} seat */
     #setTooltipText(seat) {
         this.#tooltip.textContent = (this.#options.hint ?? this.#options.describe)(this.#states.withState(seat));
     }
@@ -279,7 +281,7 @@ class SeatMap {
     }
 
     /** Sets the caption under a standing area's name. @param {string} name @param {string} text */
-    noteArea(name, text) { this.#picture.noteArea(name, text); }
+    setAreaCaption(name, text) { this.#picture.setAreaCaption(name, text); }
 
     /** Sets the states of some seats. A state of undefined or "free" makes a seat available.
      * @param {Record<string, string|undefined>} changes */

@@ -4,19 +4,19 @@
 import { browserStore } from "./storage.js";
 
 /** @typedef {string|Record<string, string>} Text */
-/** @typedef {Record<string, Text>} Words */
+/** @typedef {Record<string, Text>} Messages */
 
-/** @type {Words} */
-const words = {};
-let chosen = "en";
+/** @type {Messages} */
+const messages = {};
+let current = "en";
 let plural = new Intl.PluralRules("en");
 
-const KEPT = "usher-language";
+const STORAGE_KEY = "usher-language";
 
 /** Returns the offered language that best matches the user's saved choice or browser settings.
  * @param {string[]} offered */
-function choose(offered) {
-    const wanted = [browserStore.getItem(KEPT) ?? "", ...navigator.languages];
+function pickLanguage(offered) {
+    const wanted = [browserStore.getItem(STORAGE_KEY) ?? "", ...navigator.languages];
     for (const one of wanted) {
         const found = offered.find((code) => one.toLowerCase().split("-")[0] === code);
         if (found) return found;
@@ -27,28 +27,28 @@ function choose(offered) {
 /** Picks one of the offered languages and loads its messages. Each `load` function imports one message table: `await
  * loadTranslations(["en", "de"], (language) => import(`./words/${language}.js`))`.
  * @param {string[]} offered
- * @param {...((language: string) => Promise<{ default: Words }>)} load */
-export async function speak(offered, ...load) {
-    chosen = choose(offered);
-    plural = new Intl.PluralRules(chosen);
-    document.documentElement.lang = chosen;
+ * @param {...((language: string) => Promise<{ default: Messages }>)} load */
+export async function loadTranslations(offered, ...load) {
+    current = pickLanguage(offered);
+    plural = new Intl.PluralRules(current);
+    document.documentElement.lang = current;
     const english = load.map((one) => one("en"));
-    const own = chosen === "en" ? [] : load.map((one) => one(chosen));
-    for (const set of await Promise.all(english)) Object.assign(words, set.default);
-    for (const set of await Promise.all(own)) Object.assign(words, set.default);
+    const translations = current === "en" ? [] : load.map((one) => one(current));
+    for (const set of await Promise.all(english)) Object.assign(messages, set.default);
+    for (const set of await Promise.all(translations)) Object.assign(messages, set.default);
 }
 
 /** Returns the code of the page's language, such as "en". */
-export function language() { return chosen; }
+export function language() { return current; }
 
 /** Returns the locale for numbers and dates: the page's language with the user's region, such as "en-GB". */
 export function locale() {
-    return navigator.languages.find((one) => one.toLowerCase().split("-")[0] === chosen) ?? chosen;
+    return navigator.languages.find((one) => one.toLowerCase().split("-")[0] === current) ?? current;
 }
 
 /** Saves the user's choice of language and reloads the page. @param {string} one */
 export function changeLanguage(one) {
-    browserStore.setItem(KEPT, one);
+    browserStore.setItem(STORAGE_KEY, one);
     location.reload();
 }
 
@@ -56,8 +56,8 @@ export function changeLanguage(one) {
  * @param {string} name
  * @param {Record<string, string|number>} [values]
  * @returns {string} */
-export function say(name, values = {}) {
-    const text = words[name] ?? name;
+export function translate(name, values = {}) {
+    const text = messages[name] ?? name;
     const form = typeof text === "string" ? text : text[plural.select(Number(values.count))] ?? text.other;
-    return form.replace(/\{(\w+)\}/g, (whole, key) => String(values[key] ?? whole));
+    return form.replace(/\{(\w+)\}/g, (placeholder, key) => String(values[key] ?? placeholder));
 }

@@ -20,7 +20,7 @@ const formats = new Map();
 
 /** Returns a cached date format for a locale and a time zone.
  * @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
-function formatOf(locale, options, timeZone) {
+function dateFormat(locale, options, timeZone) {
     const key = JSON.stringify([locale, options, timeZone]);
     let format = formats.get(key);
     if (!format) {
@@ -38,5 +38,5 @@ function formatOf(locale, options, timeZone) {
  * @param {Moment|number} when @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string} [zone] */
 export function formatTime(when, locale, options, zone) {
     const offset = typeof when === "number" ? undefined : when.offset;
-    return formatOf(locale, options, offset === undefined ? zone : "UTC").format(Number(when) + (offset ?? 0));
+    return dateFormat(locale, options, offset === undefined ? zone : "UTC").format(Number(when) + (offset ?? 0));
 }

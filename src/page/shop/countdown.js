@@ -2,13 +2,13 @@
  * screen readers. */
 import { Problem, serverTime } from "../shared/api.js";
 import { announce, h } from "../shared/dom.js";
-import { say } from "../shared/text.js";
+import { translate } from "../shared/text.js";
 
-const ASK_MS = 120000; // An extension is offered this long before expiry, or in the last third of a shorter hold.
-const TOLD_S = [300, 60];
+const OFFER_EXTENSION_MS = 120000; // An extension is offered this long before expiry, or in the last third of a shorter hold.
+const ANNOUNCE_AT_S = [300, 60];
 
 /** Formats a duration as minutes and seconds, such as "9:05". @param {number} ms */
-function clock(ms) {
+function formatDuration(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000));
     return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }
@@ -17,44 +17,44 @@ function clock(ms) {
  * expiry. `on.ended` is called when the time runs out.
  * @param {{ extend(): Promise<void>, ended(): void }} on */
 export function createCountdown(on) {
-    const left = h("strong", { class: "clock" });
-    const element = h("p", { class: "countdown", role: "timer" }, h("span", null, say("held-until")), " ", left);
-    const more = h("button", { type: "button", class: "primary", onclick: extend }, say("more-time-yes"));
-    const question = h("div", { class: "note more-time", role: "group", "aria-label": say("more-time"), hidden: true },
-        h("p", null, say("more-time")), more);
+    const timeLeft = h("strong", { class: "clock" });
+    const element = h("p", { class: "countdown", role: "timer" }, h("span", null, translate("held-until")), " ", timeLeft);
+    const extendButton = h("button", { type: "button", class: "primary", onclick: extend }, translate("more-time-yes"));
+    const question = h("div", { class: "note more-time", role: "group", "aria-label": translate("more-time"), hidden: true },
+        h("p", null, translate("more-time")), extendButton);
     /** @type {ReturnType<typeof setInterval>|undefined} */
     let timer;
-    let end = 0, length = 0, told = Infinity, final = false;
+    let expiresAt = 0, durationMs = 0, announcedAtS = Infinity, cannotExtend = false;
 
     async function extend() {
-        const before = end;
-        more.disabled = true;
+        const before = expiresAt;
+        extendButton.disabled = true;
         try {
             await on.extend();
-            announce(say("more-time-given", { time: clock(end - serverTime()) }));
+            announce(translate("more-time-given", { time: formatDuration(expiresAt - serverTime()) }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
         }
-        more.disabled = false;
-        final = end <= before + 1000; // The venue's policy did not allow an extension.
-        if (final) {
-            question.firstElementChild?.replaceChildren(say("more-time-no"));
-            more.hidden = true;
-            announce(say("more-time-no"));
+        extendButton.disabled = false;
+        cannotExtend = expiresAt <= before + 1000; // The venue's policy did not allow an extension.
+        if (cannotExtend) {
+            question.firstElementChild?.replaceChildren(translate("more-time-no"));
+            extendButton.hidden = true;
+            announce(translate("more-time-no"));
         }
         tick();
     }
     function tick() {
-        const rest = end - serverTime();
-        left.textContent = clock(rest);
-        const asks = rest < Math.min(ASK_MS, length / 3);
-        if (asks && question.hidden) announce(`${say("more-time")} ${say("more-time-yes")}`, "assertive");
-        question.hidden = !asks && !final;
-        element.classList.toggle("soon", rest < 60000);
-        const mark = TOLD_S.find((one) => rest <= one * 1000 && told > one);
-        if (mark && !asks) announce(say("time-left", { time: clock(rest) }));
-        if (mark) told = mark;
-        if (rest <= 0) {
+        const remainingMs = expiresAt - serverTime();
+        timeLeft.textContent = formatDuration(remainingMs);
+        const offersExtension = remainingMs < Math.min(OFFER_EXTENSION_MS, durationMs / 3);
+        if (offersExtension && question.hidden) announce(`${translate("more-time")} ${translate("more-time-yes")}`, "assertive");
+        question.hidden = !offersExtension && !cannotExtend;
+        element.classList.toggle("soon", remainingMs < 60000);
+        const threshold = ANNOUNCE_AT_S.find((one) => remainingMs <= one * 1000 && announcedAtS > one);
+        if (threshold && !offersExtension) announce(translate("time-left", { time: formatDuration(remainingMs) }));
+        if (threshold) announcedAtS = threshold;
+        if (remainingMs <= 0) {
             stop();
             on.ended();
         }
@@ -68,13 +68,13 @@ export function createCountdown(on) {
         /** Starts or updates the countdown. @param {number|null} expires The hold's expiry in Unix ms, or null to stop. */
         set(expires) {
             if (!expires) return stop();
-            if (expires !== end) {
-                length = Math.max(expires - serverTime(), timer ? length : 0);
-                end = expires;
-                told = (end - serverTime()) / 1000;
-                final = false;
-                more.hidden = false;
-                question.firstElementChild?.replaceChildren(say("more-time"));
+            if (expires !== expiresAt) {
+                durationMs = Math.max(expires - serverTime(), timer ? durationMs : 0);
+                expiresAt = expires;
+                announcedAtS = (expiresAt - serverTime()) / 1000;
+                cannotExtend = false;
+                extendButton.hidden = false;
+                question.firstElementChild?.replaceChildren(translate("more-time"));
             }
             timer ??= setInterval(tick, 1000);
             tick();

@@ -2,7 +2,7 @@
  * reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
-import { say, speak } from "../shared/text.js";
+import { translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
 import { showEvent } from "./event/event.js";
 import { frame } from "./frame.js";
@@ -16,35 +16,35 @@ import { setZone } from "./what.js";
 
 /** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
-    const [, room, id] = nodePath().split("/").map(decodeURIComponent);
-    if (room === "events" && id) await showEvent(main, settings, id);
-    else if (room === "orders" && id) await showOrder(main, settings, id);
+    const [, section, id] = nodePath().split("/").map(decodeURIComponent);
+    if (section === "events" && id) await showEvent(main, settings, id);
+    else if (section === "orders" && id) await showOrder(main, settings, id);
     else await showList(main, settings);
 }
 
 /** Replaces the page's content with an error message. @param {HTMLElement} main @param {unknown} error */
-function showFault(main, error) {
+function showError(main, error) {
     if (!(error instanceof Problem)) console.error(error);
-    const gone = error instanceof Problem && error.code === "NOTFOUND";
+    const notFound = error instanceof Problem && error.code === "NOTFOUND";
     main.replaceChildren(h("section", { class: "middle stack" },
-        h("h1", null, say(gone ? "gone" : "fault")),
-        h("p", { class: "soft" }, say(gone ? "gone-text" : "fault-text")),
-        h("div", { class: "line" }, gone ? null : h("button", { class: "primary", onclick: () => location.reload() },
-            say("again")),
-            h("a", { class: "button", href: publicPath("/") }, say("all-events")))));
+        h("h1", null, translate(notFound ? "gone" : "fault")),
+        h("p", { class: "soft" }, translate(notFound ? "gone-text" : "fault-text")),
+        h("div", { class: "line" }, notFound ? null : h("button", { class: "primary", onclick: () => location.reload() },
+            translate("again")),
+            h("a", { class: "button", href: publicPath("/") }, translate("all-events")))));
 }
 
 async function start() {
     /** @type {Settings} */
     const settings = await request("GET", "/shop/settings").catch(() => ({ name: null }));
-    await speak(settings.languages ?? ["en"], (code) => import(`../shared/words/${code}.js`),
+    await loadTranslations(settings.languages ?? ["en"], (code) => import(`../shared/words/${code}.js`),
         (code) => import(`./words/${code}.js`));
     setZone(settings.time_zone);
     const main = frame(settings);
     try {
         await show(main, settings);
     } catch (error) {
-        showFault(main, error);
+        showError(main, error);
     }
     main.setAttribute("aria-busy", "false");
 }

@@ -1,13 +1,13 @@
 /* The price breakdown of an order, with the ticket lines and fees that the node calculated. */
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
-import { say } from "../shared/text.js";
+import { translate } from "../shared/text.js";
 import { categoryName, typeName } from "./what.js";
 
 /** Returns the label of a receipt line, such as "2 × Stalls, Student" or "Booking fee".
  * @param {import("./what.js").Line} line */
-function textOf(line) {
-    if (line.text) return line.text === "adjustment" ? say("adjustment") : line.text;
+function lineLabel(line) {
+    if (line.text) return line.text === "adjustment" ? translate("adjustment") : line.text;
     return `${line.count} × ${[categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean).join(", ")}`;
 }
 
@@ -15,11 +15,11 @@ function textOf(line) {
 export function receipt(order) {
     const free = order.price === 0 && order.lines.every((line) => line.total === 0);
     /** @param {import("./what.js").Line} line @param {number} sum @param {string} [name] */
-    const row = (line, sum, name) => h("div", { class: name }, h("dt", null, textOf(line)),
+    const row = (line, sum, name) => h("div", { class: name }, h("dt", null, lineLabel(line)),
         h("dd", null, money(sum, order.currency)));
     return h("dl", { class: "receipt" },
         !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, line.total)),
-        h("div", { class: "total" }, h("dt", null, say("total")), h("dd", null,
-            free ? say("free-of-charge") : money(order.price, order.currency))),
+        h("div", { class: "total" }, h("dt", null, translate("total")), h("dd", null,
+            free ? translate("free-of-charge") : money(order.price, order.currency))),
         !free && order.lines.map((line) => line.included !== undefined && row(line, line.included, "included")));
 }

@@ -1,7 +1,7 @@
 /* Display names, times and prices for the shop, derived from the venue's events, seating charts and price lists. */
 import { serverTime } from "../shared/api.js";
 import { money, moneyInWords } from "../shared/money.js";
-import { locale, say } from "../shared/text.js";
+import { locale, translate } from "../shared/text.js";
 import { formatTime, startOf } from "../shared/time.js";
 
 /** The response of the `event` command, plus the event's prices.
@@ -25,37 +25,37 @@ let zone;
 export function setZone(one) { zone = one ?? undefined; }
 
 /** @param {{ event: string, attributes?: Record<string, any> }} event */
-export const titleOf = (event) => String(event.attributes?.title ?? say("event-name", { event: event.event }));
+export const titleOf = (event) => String(event.attributes?.title ?? translate("event-name", { event: event.event }));
 
 /** Formats an event's start in its own time zone, or else in the venue's. The default format is "Friday, 8 January 2027 at
  * 19:30".
- * @param {ShopEvent} event @param {Intl.DateTimeFormatOptions} [how] */
-export function timeOf(event, how = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric",
+ * @param {ShopEvent} event @param {Intl.DateTimeFormatOptions} [format] */
+export function timeOf(event, format = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric",
     minute: "2-digit" }) {
-    const start = startOf(event), { time, start: written, zone: own } = event.attributes ?? {};
+    const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
     if (!start) return String(time ?? (typeof written === "string" ? written : ""));
-    return formatTime(start, locale(), how, event.starts_at === undefined ? own ?? zone : zone);
+    return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
 }
 
-const LASTS_MS = 3 * 3600 * 1000; // The assumed length of an event that has no `duration` attribute (in minutes).
+const DEFAULT_DURATION_MS = 3 * 3600 * 1000; // The assumed length of an event that has no `duration` attribute (in minutes).
 
 /** Returns whether an event has ended. @param {ShopEvent} event */
 export function isOver(event) {
     const start = startOf(event), minutes = Number(event.attributes?.duration);
-    return start !== null && start.getTime() + (minutes > 0 ? minutes * 60000 : LASTS_MS) < serverTime();
+    return start !== null && start.getTime() + (minutes > 0 ? minutes * 60000 : DEFAULT_DURATION_MS) < serverTime();
 }
 
 /** Returns the number of available seats and standing places of an event. @param {ShopEvent} event */
-export const freeOf = (event) => (event.counts.free ?? 0) + (event.area_counts?.free ?? 0);
+export const availableCount = (event) => (event.counts.free ?? 0) + (event.area_counts?.free ?? 0);
 
 /** Returns the display name of a price category. @param {string} category */
 export function categoryName(category) {
-    return category === "default" ? say("category-default") : category.charAt(0).toLocaleUpperCase() + category.slice(1);
+    return category === "default" ? translate("category-default") : category.charAt(0).toLocaleUpperCase() + category.slice(1);
 }
 
 /** Returns the display name of a ticket type. Null means full price. @param {string|null|undefined} type */
 export function typeName(type) {
-    const known = say(`type-${type ?? "usual"}`);
+    const known = translate(`type-${type ?? "usual"}`);
     return known === `type-${type}` ? categoryName(String(type)) : known;
 }
 
@@ -75,7 +75,8 @@ export function typesOf(prices, category) {
 /** Returns a seat's display name, such as "Row C, seat 4" or "Table 2, seat 3".
  * @param {import("../shared/map/house.js").Seat} seat */
 export function placeName(seat) {
-    return say(seat.table ? "seat-at-table" : "seat-in-row", { row: seat.row.name, seat: seat.number, table: seat.table ?? "" });
+    return translate(seat.table ? "seat-at-table" : "seat-in-row",
+        { row: seat.row.name, seat: seat.number, table: seat.table ?? "" });
 }
 
 /** Returns a seat's full description, such as "Row C, seat 4, Stalls, 35 euros, available". If `spoken` is false, the price has a
@@ -83,10 +84,11 @@ export function placeName(seat) {
  * @param {import("../shared/seat_map.js").MapSeat} seat @param {Prices|undefined} prices @param {boolean} [spoken] */
 export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);
-    const write = spoken ? moneyInWords : money;
+    const formatPrice = spoken ? moneyInWords : money;
     const free = seat.mine || seat.state === "free";
     return [placeName(seat), seat.row.section !== "main" && seat.row.section,
-        free && price !== undefined && write(price, prices?.currency),
-        seat.accessible && say("accessible"), seat.companion && say("companion"), seat.restricted && say("restricted"),
-        say(seat.selected ? "yours" : free ? "free" : "taken")].filter(Boolean).join(", ");
+        free && price !== undefined && formatPrice(price, prices?.currency),
+        seat.accessible && translate("accessible"), seat.companion && translate("companion"),
+            seat.restricted && translate("restricted"),
+        translate(seat.selected ? "yours" : free ? "free" : "taken")].filter(Boolean).join(", ");
 }

@@ -9,39 +9,39 @@ import { browserStore, tabStore } from "../shared/storage.js";
 /** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[] }} User */
 /** The check-in session of a device at the door. It is kept in localStorage, because each scanned ticket opens a new tab that
  * does not share this tab's sessionStorage.
- * @typedef {{ event: string, door: string, login: string|null, until: number }} Duty */
+ * @typedef {{ event: string, door: string, login: string|null, until: number }} CheckInSession */
 
-const KEPT = "usher-staff", DUTY = "usher-door";
+const LOGIN_KEY = "usher-staff", CHECK_IN_KEY = "usher-door";
 
-/** Returns this device's check-in session, or null if there is none or it has expired. @returns {Duty|null} */
-export function readDuty() {
+/** Returns this device's check-in session, or null if there is none or it has expired. @returns {CheckInSession|null} */
+export function loadCheckInSession() {
     try {
-        const duty = JSON.parse(browserStore.getItem(DUTY) ?? "null");
-        if (duty?.until > Date.now()) return duty;
+        const session = JSON.parse(browserStore.getItem(CHECK_IN_KEY) ?? "null");
+        if (session?.until > Date.now()) return session;
     } catch { /* The stored value is unreadable, so it is discarded. */ }
-    browserStore.removeItem(DUTY);
+    browserStore.removeItem(CHECK_IN_KEY);
     return null;
 }
 
 /** Starts a check-in session that lasts until the next 5 a.m. Pass null to end the session.
- * @param {Omit<Duty, "login"|"until">|null} duty */
-export function writeDuty(duty) {
+ * @param {Omit<CheckInSession, "login"|"until">|null} session */
+export function saveCheckInSession(session) {
     const until = new Date();
     until.setHours(until.getHours() < 5 ? 5 : 29, 0, 0, 0);
-    if (duty) browserStore.setItem(DUTY, JSON.stringify({ ...duty, login: tabStore.getItem(KEPT),
+    if (session) browserStore.setItem(CHECK_IN_KEY, JSON.stringify({ ...session, login: tabStore.getItem(LOGIN_KEY),
         until: until.getTime() }));
-    else browserStore.removeItem(DUTY);
+    else browserStore.removeItem(CHECK_IN_KEY);
 }
 
 export function logOut() {
-    tabStore.removeItem(KEPT);
-    writeDuty(null);
+    tabStore.removeItem(LOGIN_KEY);
+    saveCheckInSession(null);
     location.assign(publicPath("/staff"));
 }
 
 /** Returns the Authorization header for a username and password, or for an API key without a username.
  * @param {string} name @param {string} secret */
-function headerOf(name, secret) {
+function authorizationHeader(name, secret) {
     if (!name && secret.startsWith("usher_")) return `Bearer ${secret}`;
     const bytes = new TextEncoder().encode(`${name}:${secret}`);
     return `Basic ${btoa(String.fromCharCode(...bytes))}`;
@@ -57,32 +57,32 @@ async function tryLogin(login) {
     if (response.status === 401) return "Incorrect username or password.";
     if (!response.ok) return (await response.json().catch(() => ({}))).detail ?? "The server returned an error. Try again.";
     const user = await response.json();
-    return staffMay(user) ? user : "This account does not have staff access.";
+    return isStaff(user) ? user : "This account does not have staff access.";
 }
 
 /** @param {User} user */
-const staffMay = (user) => user.access === "operator" || user.access === "admin";
+const isStaff = (user) => user.access === "operator" || user.access === "admin";
 
 /** Returns the logged-in user, or null if the visitor does not have staff access.
  * @returns {Promise<User|null>} */
 export async function currentUser() {
-    const login = tabStore.getItem(KEPT) ?? readDuty()?.login ?? null;
+    const login = tabStore.getItem(LOGIN_KEY) ?? loadCheckInSession()?.login ?? null;
     if (login) {
         const user = await tryLogin(login);
         if (typeof user === "object") {
-            tabStore.setItem(KEPT, login);
+            tabStore.setItem(LOGIN_KEY, login);
             setLogin(login);
             return user;
         }
     }
     const user = await request("POST", "/v1/whoami", {});
-    return staffMay(user) ? user : null;
+    return isStaff(user) ? user : null;
 }
 
 /** Returns the login form, which is shown instead of the box office until the user has logged in.
- * @param {string} theatre */
-export function loginForm(theatre) {
-    const fault = h("p", { class: "fault", id: "login-fault", role: "alert" });
+ * @param {string} venue */
+export function loginForm(venue) {
+    const errorSlot = h("p", { class: "fault", id: "login-fault", role: "alert" });
     const name = h("input", { name: "name", autocomplete: "username", autocapitalize: "none", spellcheck: "false",
         autofocus: true });
     const secret = h("input", { name: "password", type: "password", autocomplete: "current-password", required: true,
@@ -92,21 +92,21 @@ export function loginForm(theatre) {
     async function submit(event) {
         event.preventDefault();
         button.disabled = true;
-        fault.textContent = "";
-        const login = headerOf(name.value.trim(), secret.value);
+        errorSlot.textContent = "";
+        const login = authorizationHeader(name.value.trim(), secret.value);
         const user = await tryLogin(login);
         button.disabled = false;
         if (typeof user === "string") {
-            fault.textContent = user;
+            errorSlot.textContent = user;
             secret.setAttribute("aria-invalid", "true");
             secret.select();
             return;
         }
-        tabStore.setItem(KEPT, login);
+        tabStore.setItem(LOGIN_KEY, login);
         location.reload();
     }
     return h("main", { class: "login" }, h("form", { class: "card stack", onsubmit: submit },
-        h("div", null, h("p", { class: "soft" }, theatre), h("h1", null, "Box office")),
-        h("label", null, "Username", name), h("label", null, "Password", secret), fault, button,
+        h("div", null, h("p", { class: "soft" }, venue), h("h1", null, "Box office")),
+        h("label", null, "Username", name), h("label", null, "Password", secret), errorSlot, button,
         h("p", { class: "small soft" }, "To use an API key, enter it as the password and leave the username empty.")));
 }

@@ -1,16 +1,16 @@
 /* The entry point of the box office. It checks the login, routes URLs to views, and renders the navigation bar. */
-import { onTrouble, request } from "../shared/api.js";
+import { onConnectionChange, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
-import { speak } from "../shared/text.js";
+import { loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
 import { setZone } from "./data/words.js";
 import { currentUser, logOut, loginForm } from "./login.js";
-import { go } from "./parts/go.js";
-import { problemBox } from "./parts/problem.js";
+import { navigate } from "./parts/go.js";
+import { errorBox } from "./parts/problem.js";
 
 /** @typedef {import("./login.js").User} User */
 /** The argument of a view's open() function. `params` holds the path segments that the route captured.
- * @typedef {{ params: string[], query: URLSearchParams, user: User, theatre: string }} Context */
+ * @typedef {{ params: string[], query: URLSearchParams, user: User, venue: string }} Context */
 /** An open view. `close` stops its timers and streams.
  * @typedef {{ title: string, element: HTMLElement, close?: () => void, wide?: boolean }} View */
 /** @typedef {{ open(context: Context): Promise<View> }} ViewModule */
@@ -31,30 +31,30 @@ const ROUTES = [
 ];
 
 /** The navigation links: path, label, and whether only admins see the link. @type {[string, string, boolean][]} */
-const PLACES = [["/staff", "Events", false], ["/staff/orders", "Orders", false], ["/staff/door", "Door", false],
+const NAV_LINKS = [["/staff", "Events", false], ["/staff/orders", "Orders", false], ["/staff/door", "Door", false],
     ["/staff/new", "New event", false], ["/staff/rules", "Rules", true], ["/staff/cluster", "Cluster", false]];
 
 const main = h("main", { id: "main", tabindex: -1 });
 /** @type {View|null} */
 let current = null;
-let turn = 0;
+let generation = 0;
 
 /** Returns the top bar, with the navigation links, the logout button and the connection warning.
- * @param {User} user @param {string} theatre */
-function bar(user, theatre) {
-    const links = PLACES.filter(([, , admin]) => !admin || user.access === "admin")
+ * @param {User} user @param {string} venue */
+function topBar(user, venue) {
+    const links = NAV_LINKS.filter(([, , admin]) => !admin || user.access === "admin")
         .map(([href, name]) => h("a", { href: publicPath(href) }, name));
-    const who = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
-    const trouble = h("p", { class: "trouble", role: "status", hidden: true }, "Connection lost. Reconnecting…");
-    onTrouble((trying) => { trouble.hidden = !trying; });
+    const logOutButton = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
+    const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, "Connection lost. Reconnecting…");
+    onConnectionChange((unreachable) => { connectionWarning.hidden = !unreachable; });
     return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, "Skip to content"),
-        h("span", { class: "theatre" }, theatre), h("nav", { "aria-label": "Box office" }, links), who, trouble);
+        h("span", { class: "theatre" }, venue), h("nav", { "aria-label": "Box office" }, links), logOutButton, connectionWarning);
 }
 
-function markPlace() {
+function highlightNavLink() {
     const pathname = nodePath();
     let best = "";
-    for (const [href] of PLACES) {
+    for (const [href] of NAV_LINKS) {
         if ((pathname === href || pathname.startsWith(`${href}/`)) && href.length > best.length) best = href;
     }
     for (const link of document.querySelectorAll(".bar nav a")) {
@@ -67,34 +67,34 @@ function markPlace() {
 }
 
 /** Loads and opens the view that matches the current URL.
- * @param {User} user @param {string} theatre @returns {Promise<View>} */
-async function viewHere(user, theatre) {
+ * @param {User} user @param {string} venue @returns {Promise<View>} */
+async function openCurrentView(user, venue) {
     for (const [pattern, load] of ROUTES) {
         const found = pattern.exec(nodePath());
         if (!found) continue;
         const params = found.slice(1).map((part) => part && decodeURIComponent(part));
         const view = await load();
-        return view.open({ params, query: new URLSearchParams(location.search), user, theatre });
+        return view.open({ params, query: new URLSearchParams(location.search), user, venue });
     }
     return { title: "Not found", element: h("div", { class: "stack" }, h("h1", null, "Page not found"),
         h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
 }
 
 /** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is discarded.
- * @param {User} user @param {string} theatre @param {boolean} first */
-async function show(user, theatre, first) {
-    const mine = ++turn;
-    markPlace();
+ * @param {User} user @param {string} venue @param {boolean} first */
+async function show(user, venue, first) {
+    const started = ++generation;
+    highlightNavLink();
     main.setAttribute("aria-busy", "true");
     /** @type {View} */
     let view;
     try {
-        view = await viewHere(user, theatre);
+        view = await openCurrentView(user, venue);
     } catch (error) {
-        view = { title: "Error", element: h("div", { class: "stack" }, problemBox(error),
+        view = { title: "Error", element: h("div", { class: "stack" }, errorBox(error),
             h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
     }
-    if (mine !== turn) {
+    if (started !== generation) {
         view.close?.();
         return;
     }
@@ -112,28 +112,28 @@ async function show(user, theatre, first) {
 
 /** Handles clicks on links within the box office by switching the view without a page load.
  * @param {MouseEvent} event */
-function follow(event) {
+function handleLinkClick(event) {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     if (!link || event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey
         || link.target || link.origin !== location.origin || link.hash || !nodePath(link.pathname).startsWith("/staff")) return;
     event.preventDefault();
-    go(link.pathname + link.search);
+    navigate(link.pathname + link.search);
 }
 
 async function start() {
-    await speak(["en"], (language) => import(`../shared/words/${language}.js`));
-    const settings = await request("GET", "/shop/settings", undefined, { patient: false }).catch(() => ({}));
-    const theatre = settings.name || "Box office";
+    await loadTranslations(["en"], (language) => import(`../shared/words/${language}.js`));
+    const settings = await request("GET", "/shop/settings", undefined, { retry: false }).catch(() => ({}));
+    const venue = settings.name || "Box office";
     setZone(settings.time_zone);
     const user = await currentUser();
     if (!user) {
-        document.body.append(loginForm(theatre));
+        document.body.append(loginForm(venue));
         return;
     }
-    document.body.append(bar(user, theatre), main);
-    document.addEventListener("click", follow);
-    window.addEventListener("popstate", () => show(user, theatre, false));
-    await show(user, theatre, true);
+    document.body.append(topBar(user, venue), main);
+    document.addEventListener("click", handleLinkClick);
+    window.addEventListener("popstate", () => show(user, venue, false));
+    await show(user, venue, true);
 }
 
-start().catch((error) => document.body.append(h("main", null, problemBox(error))));
+start().catch((error) => document.body.append(h("main", null, errorBox(error))));

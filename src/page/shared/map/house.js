@@ -7,18 +7,18 @@
 /** @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
 /** @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
  *   coordinates: boolean }} Layout */
-/** A seat with its position on the map. `turn` is its rotation in radians.
- * @typedef {LayoutSeat & { label: string, number: string, row: Row, x: number, y: number, turn: number }} Seat */
+/** A seat with its position on the map. `rotation` is its rotation in radians.
+ * @typedef {LayoutSeat & { label: string, number: string, row: Row, x: number, y: number, rotation: number }} Seat */
 /** @typedef {{ name: string, section: string, seats: Seat[], index: number }} Row */
 /** @typedef {{ left: number, top: number, right: number, bottom: number }} Box */
 /** @typedef {Box & { name: string }} Section */
 /** @typedef {Box & LayoutArea} Area */
 /** @typedef {{ x: number, y: number, radius: number, name: string }} Table */
-/** @typedef {Box & { turned: boolean }} Stage */
+/** @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
 const SECTION_GAP = 2.4;
-const BEND = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
+const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
 /** Returns the number shown on a seat, which is its label without the section and row prefixes.
  * @param {string} label @param {string} row @param {string} section */
@@ -33,14 +33,14 @@ function numberOf(label, row, section) {
 }
 
 /** Returns the bounding box of some points, padded on every side.
- * @param {Iterable<{ x: number, y: number }>} points @param {number} [room] @returns {Box} */
-export function boxOf(points, room = 0.5) {
+ * @param {Iterable<{ x: number, y: number }>} points @param {number} [padding] @returns {Box} */
+export function boundingBox(points, padding = 0.5) {
     const box = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
     for (const { x, y } of points) {
-        box.left = Math.min(box.left, x - room);
-        box.right = Math.max(box.right, x + room);
-        box.top = Math.min(box.top, y - room);
-        box.bottom = Math.max(box.bottom, y + room);
+        box.left = Math.min(box.left, x - padding);
+        box.right = Math.max(box.right, x + padding);
+        box.top = Math.min(box.top, y - padding);
+        box.bottom = Math.max(box.bottom, y + padding);
     }
     return box.left > box.right ? { left: 0, top: 0, right: 1, bottom: 1 } : box;
 }
@@ -71,7 +71,7 @@ function placeTable(seats, x, y) {
         const angle = ((i + 0.5) / seats.length) * 2 * Math.PI - Math.PI / 2;
         seat.x = x + radius * Math.cos(angle);
         seat.y = y + radius * Math.sin(angle);
-        seat.turn = angle + Math.PI / 2;
+        seat.rotation = angle + Math.PI / 2;
     });
     return radius;
 }
@@ -86,12 +86,12 @@ function placeTables(rows, top) {
         tables.set(name, [...tables.get(name) ?? [], seat]);
     }
     const size = Math.max(...[...tables.values()].map((seats) => placeTable(seats, 0, 0))) * 2 + 2.2;
-    const across = Math.max(1, Math.ceil(Math.sqrt(tables.size * 1.6)));
+    const columns = Math.max(1, Math.ceil(Math.sqrt(tables.size * 1.6)));
     [...tables.values()].forEach((seats, i) => {
-        const inLine = Math.min(across, tables.size - Math.floor(i / across) * across);
-        placeTable(seats, (i % across - (inLine - 1) / 2) * size, top + (Math.floor(i / across) + 0.5) * size);
+        const inThisRow = Math.min(columns, tables.size - Math.floor(i / columns) * columns);
+        placeTable(seats, (i % columns - (inThisRow - 1) / 2) * size, top + (Math.floor(i / columns) + 0.5) * size);
     });
-    return top + Math.ceil(tables.size / across) * size;
+    return top + Math.ceil(tables.size / columns) * size;
 }
 
 /** Places sections side by side, starting at `top`, and returns their bottom edge.
@@ -122,8 +122,8 @@ function placeBlocks(blocks, top) {
             const line = blocks.length === 1 ? at : lines.get(row.name) ?? at;
             const end = (row.seats.at(-1)?.x ?? 0) + 1;
             // Rows of the outer sections are aligned to the aisle. All other rows are centered.
-            const room = widths[i] - end;
-            const shift = blocks.length === 1 || (i > 0 && i < blocks.length - 1) ? room / 2 : i === 0 ? room : 0;
+            const padding = widths[i] - end;
+            const shift = blocks.length === 1 || (i > 0 && i < blocks.length - 1) ? padding / 2 : i === 0 ? padding : 0;
             for (const seat of row.seats) {
                 seat.x += left + shift + 0.5;
                 seat.y = top + (line + 0.5) * ROW_PITCH;
@@ -135,14 +135,14 @@ function placeBlocks(blocks, top) {
 }
 
 /** Curves straight rows around the stage. @param {Seat[]} seats */
-function bend(seats) {
+function curveRows(seats) {
     const half = seats.reduce((most, seat) => Math.max(most, Math.abs(seat.x)), 1);
-    const much = BEND * Math.min(1, half / 10); // Short rows stay almost straight.
+    const curvature = CURVATURE * Math.min(1, half / 10); // Short rows stay almost straight.
     for (const seat of seats) {
         if (seat.table) continue;
         const part = seat.x / half;
-        seat.y -= much * half * part * part;
-        seat.turn = Math.atan(-2 * much * part);
+        seat.y -= curvature * half * part * part;
+        seat.rotation = Math.atan(-2 * curvature * part);
     }
 }
 
@@ -152,49 +152,50 @@ function arrange(rows) {
     const lines = [];
     for (const section of sectionsOf(rows)) {
         const line = lines.at(-1);
-        const wide = line ? line.reduce((sum, block) => sum + block[0].seats.length, 0) : 0;
-        if (line && wide < 80 && sideBySide(line[0], section)) line.push(section); else lines.push([section]);
+        const width = line ? line.reduce((sum, block) => sum + block[0].seats.length, 0) : 0;
+        if (line && width < 80 && sideBySide(line[0], section)) line.push(section); else lines.push([section]);
     }
     let top = 0;
     for (const line of lines) top = placeBlocks(line, top) + SECTION_GAP;
-    bend(rows.flatMap((row) => row.seats));
+    curveRows(rows.flatMap((row) => row.seats));
 }
 
 /** Rotates each seat to follow the direction of its row. This is used for charts that have coordinates.
  * @param {Row} row */
-function turnAlong(row) {
+function rotateSeats(row) {
     const { seats } = row;
     seats.forEach((seat, i) => {
         const before = seats[i - 1] ?? seat, after = seats[i + 1] ?? seat;
         if (seat.table || before === after) return;
-        let turn = Math.atan2(after.y - before.y, after.x - before.x);
-        if (Math.abs(turn) > Math.PI / 2) turn -= Math.sign(turn) * Math.PI; // Seat numbers may run from right to left.
-        seat.turn = turn;
+        let rotation = Math.atan2(after.y - before.y, after.x - before.x);
+        // Seat numbers may run from right to left.
+        if (Math.abs(rotation) > Math.PI / 2) rotation -= Math.sign(rotation) * Math.PI;
+        seat.rotation = rotation;
     });
 }
 
 /** Returns a stage in the middle of the venue if there are no seats there, as in an arena. Otherwise returns null.
  * @param {Seat[]} seats @param {Box} box */
-function stageInside(seats, box) {
+function centerStage(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
-    const wide = (box.right - box.left) * 0.14, high = (box.bottom - box.top) * 0.14;
-    if (seats.length < 200 || seats.some((seat) => Math.abs(seat.x - x) < wide && Math.abs(seat.y - y) < high)) return null;
-    return { left: x - wide * 0.85, right: x + wide * 0.85, top: y - high * 0.85, bottom: y + high * 0.85, turned: false };
+    const width = (box.right - box.left) * 0.14, height = (box.bottom - box.top) * 0.14;
+    if (seats.length < 200 || seats.some((seat) => Math.abs(seat.x - x) < width && Math.abs(seat.y - y) < height)) return null;
+    return { left: x - width * 0.85, right: x + width * 0.85, top: y - height * 0.85, bottom: y + height * 0.85, flipped: false };
 }
 
 /** Positions the stage in the empty middle of the venue, or else on the same side as the first row.
  * @param {Seat[]} seats @param {Box} seated The bounds of the seats.
  * @param {Box} box The bounds of the seats and the standing areas. @returns {Stage} */
-function stageOf(seats, seated, box) {
-    const inside = stageInside(seats, box);
+function placeStage(seats, seated, box) {
+    const inside = centerStage(seats, box);
     if (inside) return inside;
-    const first = boxOf(seats[0]?.row.seats ?? []);
+    const first = boundingBox(seats[0]?.row.seats ?? []);
     const x = (box.left + box.right) / 2;
-    const wide = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
+    const width = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
     const below = (first.top + first.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
-    const high = Math.max(1.1, wide * 0.16);
-    const edge = below ? box.bottom + 1.4 : box.top - 1.4 - high;
-    return { left: x - wide, right: x + wide, top: edge, bottom: edge + high, turned: below };
+    const height = Math.max(1.1, width * 0.16);
+    const edge = below ? box.bottom + 1.4 : box.top - 1.4 - height;
+    return { left: x - width, right: x + width, top: edge, bottom: edge + height, flipped: below };
 }
 
 /** Places the standing areas side by side above `box`, which is normally between the stage and the seats.
@@ -203,9 +204,9 @@ function stageOf(seats, seated, box) {
 function placeAreas(layout, box) {
     const n = layout.areas.length, width = Math.max(box.right - box.left, n * 9);
     const x = (box.left + box.right) / 2 - width / 2, each = width / n;
-    const high = Math.min(Math.max(width * 0.16, 4), 12);
+    const height = Math.min(Math.max(width * 0.16, 4), 12);
     return layout.areas.map((area, i) => ({ ...area, left: x + i * each + 0.3, right: x + (i + 1) * each - 0.3,
-        top: box.top - high - 1.4, bottom: box.top - 1.4 }));
+        top: box.top - height - 1.4, bottom: box.top - 1.4 }));
 }
 
 /** Returns the position and size of each table. A table is centered among its seats.
@@ -217,7 +218,7 @@ function tablesOf(seats) {
         if (seat.table) tables.set(seat.table, [...tables.get(seat.table) ?? [], seat]);
     }
     return [...tables].map(([name, list]) => {
-        const box = boxOf(list, 0);
+        const box = boundingBox(list, 0);
         const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
         const near = Math.min(...list.map((seat) => Math.hypot(seat.x - x, seat.y - y)));
         return { name, x, y, radius: Math.max(near - 0.62, 0.3) };
@@ -225,27 +226,30 @@ function tablesOf(seats) {
 }
 
 /** Computes everything that is needed to draw a layout. @param {Layout} layout */
-export function placeHouse(layout) {
+export function buildGeometry(layout) {
     /** @type {Row[]} */
     const rows = layout.rows.map((one, index) => {
         /** @type {Row} */
         const row = { name: one.row, section: one.section, seats: [], index };
-        row.seats = one.seats.map((seat) => ({ ...seat, label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0, turn: 0, row,
+        row.seats = one.seats.map((seat) => ({ ...seat, label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0, rotation: 0, row,
             number: numberOf(seat.seat, one.row, one.section) }));
         return row;
     });
-    if (layout.coordinates) rows.forEach(turnAlong); else arrange(rows);
+    if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows);
     const seats = rows.flatMap((row) => row.seats);
-    const seated = boxOf(seats);
+    const seated = boundingBox(seats);
     const areas = layout.areas.length > 0 ? placeAreas(layout, seats.length > 0 ? seated : { left: 0, right: 24, top: 0,
         bottom: 0 }) : [];
-    const taken = { ...seated, top: areas[0]?.top ?? seated.top };
-    const stage = stageOf(seats, seated, taken);
+    const occupied = { ...seated, top: areas[0]?.top ?? seated.top };
+    const stage = placeStage(seats, seated, occupied);
     /** @type {Section[]} */
-    const sections = sectionsOf(rows).map((list) => ({ name: list[0].section, ...boxOf(list.flatMap((row) => row.seats)) }));
-    const box = boxOf([{ x: Math.min(taken.left, areas[0]?.left ?? Infinity, stage.left), y: Math.min(taken.top, stage.top) },
-        { x: Math.max(taken.right, areas.at(-1)?.right ?? -Infinity, stage.right), y: Math.max(taken.bottom, stage.bottom) }], 1);
+    const sections = sectionsOf(rows).map((list) => ({ name: list[0].section,
+        ...boundingBox(list.flatMap((row) => row.seats)) }));
+    const box = boundingBox([{ x: Math.min(occupied.left, areas[0]?.left ?? Infinity, stage.left),
+        y: Math.min(occupied.top, stage.top) },
+        { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
+            y: Math.max(occupied.bottom, stage.bottom) }], 1);
     return { rows, seats, sections, areas, stage, tables: tablesOf(seats), box };
 }
 
-/** @typedef {ReturnType<typeof placeHouse>} House */
+/** @typedef {ReturnType<typeof buildGeometry>} Geometry */

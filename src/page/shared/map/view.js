@@ -1,6 +1,6 @@
 /* Pans and zooms the seat map with pointers, the wheel and buttons. During a gesture, only the CSS transform of the
  * rendered SVG changes, so the browser does no layout. When the gesture ends, the SVG is rendered again at its new size. */
-import { boxOf } from "./house.js";
+import { boundingBox } from "./house.js";
 
 /** @typedef {import("./house.js").Box} Box */
 /** @typedef {{ x: number, y: number }} Point */
@@ -156,7 +156,7 @@ export class Viewport {
      * @param {Point[]} points In seat widths. @param {number} seatPx */
     show(points, seatPx) {
         if (!this.#frameWidth || !this.#frameHeight || points.length === 0) return;
-        const box = boxOf(points, 1.2), visible = this.#visibleBox();
+        const box = boundingBox(points, 1.2), visible = this.#visibleBox();
         const maxScale = Math.min(this.#frameWidth / (box.right - box.left), this.#frameHeight / (box.bottom - box.top));
         const scale = Math.max(Math.min(maxScale, Math.max(this.scale, seatPx)), this.#minScale);
         if (scale === this.scale && box.left >= visible.left && box.right <= visible.right && box.top >= visible.top

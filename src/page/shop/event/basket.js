@@ -7,14 +7,14 @@ import { Problem, request, serverTime } from "../../shared/api.js";
 /** @typedef {{ seat: string, type?: string|null, count?: number }} Place */
 
 /** Formats a place as a command argument: "A1", "A1=child" or "FLOOR*2". @param {Place} place */
-const wordOf = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
+const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
 
 /** Returns a string that is equal for two lists of the same places, in any order. @param {Place[]} places */
-const keyOf = (places) => places.map(wordOf).sort().join(" ");
+const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
-/** Parses a place in command syntax, such as "C5=child" or "FLOOR*2". @param {string} word @returns {Place} */
-export function placeOf(word) {
-    const [, seat, count, type] = /^(.*?)(?:\*(\d+))?(?:=(.*))?$/.exec(word) ?? [];
+/** Parses a place in command syntax, such as "C5=child" or "FLOOR*2". @param {string} argument @returns {Place} */
+export function parsePlace(argument) {
+    const [, seat, count, type] = /^(.*?)(?:\*(\d+))?(?:=(.*))?$/.exec(argument) ?? [];
     return { seat, ...count && { count: Number(count) }, ...type && { type } };
 }
 
@@ -58,7 +58,7 @@ export class Basket {
     /** Sends the request that creates, changes or releases the order so that it holds exactly these places.
      * @param {Place[]} places @returns {Promise<Order|null>} */
     async #send(places) {
-        const order = this.#order?.order, seats = places.map(wordOf);
+        const order = this.#order?.order, seats = places.map(toArgument);
         if (!order) return request("POST", "/shop/hold", { event: this.#event, seats });
         if (places.length > 0) return request("POST", "/shop/set-seats", { order, seats });
         await request("POST", "/shop/release", { order });

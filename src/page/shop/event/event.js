@@ -4,11 +4,11 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { money } from "../../shared/money.js";
 import { createSeatMap } from "../../shared/seat_map.js";
-import { say } from "../../shared/text.js";
+import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
-import { tellSite } from "../frame.js";
+import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
-import { categoryName, describeSeat, freeOf, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
+import { categoryName, describeSeat, availableCount, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
 import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { createNotice } from "./notice.js";
@@ -29,8 +29,8 @@ function legend(event, categories, accessible) {
         const price = priceOf(event.prices, category);
         return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
             price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
-    }), h("li", null, h("i", { class: "swatch taken" }), say("taken")),
-    accessible && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), say("accessible")));
+    }), h("li", null, h("i", { class: "swatch taken" }), translate("taken")),
+    accessible && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), translate("accessible")));
 }
 
 /** @param {ShopEvent} event */
@@ -54,7 +54,7 @@ class Availability {
         this.taken = new Map(Object.entries(taken));
         this.freeByArea = new Map((event.areas ?? []).map((area) => [area.area, area.free]));
         /** The number of available seats and standing places together. */
-        this.free = freeOf(event);
+        this.free = availableCount(event);
     }
 
     /** Applies one change. Returns true if it made an available seat unavailable. @param {Change} change */
@@ -100,7 +100,7 @@ class EventPage {
         this.availability = new Availability(event, taken);
         const accessible = layout.rows.some((row) => row.seats.some((seat) => seat.accessible));
 
-        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), take: (places) => this.#addPlaces(places) });
+        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.#addPlaces(places) });
         this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.notice.show(problem),
             expired: (places) => this.#showExpired(places) });
         this.map = this.#createMap(taken);
@@ -109,11 +109,12 @@ class EventPage {
         this.finder = createFinder({ prices: event.prices, categories: this.categories, accessible,
             find: (criteria) => this.#findSeats(criteria) });
         this.areaFields = h("section", { class: "areas stack", hidden: this.hasEnded || layout.areas.length === 0 },
-            h("h2", null, say("areas")), layout.areas.map((area) => this.#areaField(area)));
+            h("h2", null, translate("areas")), layout.areas.map((area) => this.#areaField(area)));
         this.element = h("div", { class: "event-view" },
-            h("section", { class: "house", "aria-label": say("map") }, heading(event),
+            h("section", { class: "house", "aria-label": translate("map") }, heading(event),
                 legend(event, this.categories, accessible), this.mapBox),
-            h("div", { class: "side stack" }, this.hasEnded && h("p", { class: "note" }, say("over-text")), this.#expiredNote,
+            h("div", { class: "side stack" }, this.hasEnded && h("p", { class: "note" }, translate("over-text")),
+                this.#expiredNote,
                 this.panel.element, this.areaFields, this.finder, this.#waitingSlot));
         this.#showAreaCounts();
     }
@@ -122,7 +123,7 @@ class EventPage {
     #createMap(taken) {
         const { event, layout, categories } = this;
         return createSeatMap({
-            layout, taken, categories, name: say("map-of", { event: titleOf(event) }),
+            layout, taken, categories, name: translate("map-of", { event: titleOf(event) }),
             ...this.hasEnded && { canSelect: () => false },
             describe: (seat) => describeSeat(seat, event.prices),
             hint: (seat) => describeSeat(seat, event.prices, false),
@@ -146,8 +147,8 @@ class EventPage {
             categoryOf: (label) => seats.get(label)?.category
                 ?? this.layout.areas.find((area) => area.area === label)?.category ?? "default",
             isAccessible: (label) => seats.get(label)?.accessible ?? false,
-            goOn(order) {
-                tellSite("checkout", { order: order.order, price: order.price, currency: order.currency });
+            onContinue(order) {
+                notifyEmbedder("checkout", { order: order.order, price: order.price, currency: order.currency });
                 location.href = publicPath(`/orders/${encodeURIComponent(order.order)}`);
             },
         });
@@ -200,7 +201,7 @@ class EventPage {
             const places = findParty(map.seats.values(), wheelchairs, others,
                 (seat) => !this.availability.taken.has(seat.label) && (!category || seat.category === category),
                 (name) => this.#wheelchairType(name));
-            if (places) await basket.select(places); else this.notice.tell(say("no-party"));
+            if (places) await basket.select(places); else this.notice.showMessage(translate("no-party"));
         } else {
             await basket.holdBest({ count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),
                 ...category && { category } });
@@ -213,12 +214,12 @@ class EventPage {
     /** Reports that the hold has expired, and offers to hold the same places again. @param {Place[]} places */
     #showExpired(places) {
         const note = this.#expiredNote;
-        fill(note, h("p", null, say("hold-ended")), h("button", { type: "button", class: "primary", onclick: () => {
+        fill(note, h("p", null, translate("hold-ended")), h("button", { type: "button", class: "primary", onclick: () => {
             note.hidden = true;
             this.basket.select(places);
-        } }, say("take-again")));
+        } }, translate("take-again")));
         note.hidden = false;
-        announce(say("hold-ended"), "assertive");
+        announce(translate("hold-ended"), "assertive");
     }
 
     /** Updates all parts of the page to match the basket. */
@@ -246,16 +247,16 @@ class EventPage {
         const order = this.basket.order();
         rememberOrder(order?.order ?? null);
         if (!order) return;
-        const text = say("held-now", { seats: labels.map((label) => this.#seatName(label)).join("; "),
+        const text = translate("held-now", { seats: labels.map((label) => this.#seatName(label)).join("; "),
             price: money(order.price, order.currency) });
         if (text !== this.#lastAnnouncement) announce(text);
         this.#lastAnnouncement = text;
-        tellSite("held", { order: order.order, seats: labels, price: order.price, currency: order.currency });
+        notifyEmbedder("held", { order: order.order, seats: labels, price: order.price, currency: order.currency });
     }
 
     #showAreaCounts() {
         for (const [area, count] of this.availability.freeByArea) {
-            this.map.noteArea(area, say(count > 0 ? "places-left" : "sold-out", { count }));
+            this.map.setAreaCaption(area, translate(count > 0 ? "places-left" : "sold-out", { count }));
         }
     }
 
@@ -264,7 +265,7 @@ class EventPage {
         if (this.basket.isPending() || this.basket.selection().some((place) => place.seat === label)) return;
         const focusedRow = document.activeElement?.closest("[data-row]")?.getAttribute("data-row");
         const seat = this.map.seats.get(label);
-        if (seat && focusedRow === String(seat.row.index)) announce(say("was-taken", { seat: placeName(seat) }));
+        if (seat && focusedRow === String(seat.row.index)) announce(translate("was-taken", { seat: placeName(seat) }));
     }
 
     /** Updates the area counts and the waiting list after a short delay, so that a burst of changes causes one update. */
@@ -274,7 +275,7 @@ class EventPage {
             this.#refreshTimer = 0;
             this.#showAreaCounts();
             if (this.availability.free <= 0 || !this.#waitingSlot.hidden) this.#render();
-            if (!this.#waitingSlot.hidden) this.#waitingList?.look();
+            if (!this.#waitingSlot.hidden) this.#waitingList?.refresh();
         }, 400);
     }
 

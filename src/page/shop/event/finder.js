@@ -1,67 +1,69 @@
 /* A form that finds seats by number, ticket type and category, so that buyers can book without using the map. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { say } from "../../shared/text.js";
+import { translate } from "../../shared/text.js";
 import { categoryName, priceOf, typeName, typesOf } from "../what.js";
 
 /** @typedef {import("../what.js").Prices} Prices */
 
-const MOST = 20;
+const MAX_TICKETS = 20;
 
 /** Creates a number field with minus and plus buttons. The buttons are not tab stops, because the arrow keys already change the
  * value.
  * @param {string} name @param {string} note @param {number} value
  * @param {(value: number) => void} [changed] */
 export function stepper(name, note, value, changed) {
-    const input = h("input", { type: "number", min: 0, max: MOST, value, inputmode: "numeric", "aria-label": name });
+    const input = h("input", { type: "number", min: 0, max: MAX_TICKETS, value, inputmode: "numeric", "aria-label": name });
     const step = (/** @type {number} */ by) => {
-        input.value = String(Math.min(MOST, Math.max(0, (Number(input.value) || 0) + by)));
+        input.value = String(Math.min(MAX_TICKETS, Math.max(0, (Number(input.value) || 0) + by)));
         changed?.(Number(input.value));
     };
     input.addEventListener("change", () => step(0));
     const element = h("div", { class: "stepper" }, h("span", { class: "stepper-name" }, name, note && h("small", null, note)),
-        h("button", { type: "button", tabindex: -1, "aria-label": say("fewer", { name }), onclick: () => step(-1) }, "−"), input,
-        h("button", { type: "button", tabindex: -1, "aria-label": say("more", { name }), onclick: () => step(1) }, "+"));
-    return { element, value: () => Math.min(MOST, Math.max(0, Math.floor(Number(input.value) || 0))),
+        h("button", { type: "button", tabindex: -1, "aria-label": translate("fewer", { name }), onclick: () => step(-1) }, "−"),
+            input,
+        h("button", { type: "button", tabindex: -1, "aria-label": translate("more", { name }), onclick: () => step(1) }, "+"));
+    return { element, value: () => Math.min(MAX_TICKETS, Math.max(0, Math.floor(Number(input.value) || 0))),
         /** @param {number} next */ set: (next) => { input.value = String(next); } };
 }
 
 /** Returns a price label for a ticket type, such as "from €22.00", or "" if the tickets cost nothing.
  * @param {Prices|undefined} prices @param {string|null} type */
-function noteFor(prices, type) {
+function priceLabel(prices, type) {
     const all = prices?.prices.filter((one) => one.type === type).map((one) => one.price) ?? [];
     if (all.length === 0 || Math.max(...all) === 0) return "";
-    return say(Math.min(...all) < Math.max(...all) ? "from-price" : "one-price",
+    return translate(Math.min(...all) < Math.max(...all) ? "from-price" : "one-price",
         { price: money(Math.min(...all), prices?.currency) });
 }
 
 /** Creates the form. `find` is called when the buyer submits it. `accessible` adds a field for wheelchair spaces.
  * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
- *   find(wish: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
+ *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
  *   Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
         .filter((type) => type !== null && type !== "wheelchair");
-    const usual = stepper(types.length > 0 ? typeName(null) : say("seats"), noteFor(prices, null), 2);
-    const others = types.map((type) => ({ type: String(type), field: stepper(typeName(type), noteFor(prices, type), 0) }));
-    const wheelchairs = accessible ? stepper(say("wheelchair-places"), say("wheelchair-note"), 0) : null;
-    const where = h("select", null, h("option", { value: "" }, say("anywhere")), categories.map((category) => {
+    const fullPrice = stepper(types.length > 0 ? typeName(null) : translate("seats"), priceLabel(prices, null), 2);
+    const others = types.map((type) => ({ type: String(type), field: stepper(typeName(type), priceLabel(prices, type), 0) }));
+    const wheelchairs = accessible ? stepper(translate("wheelchair-places"), translate("wheelchair-note"), 0) : null;
+    const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")), categories.map((category) => {
         const price = priceOf(prices, category);
         return h("option", { value: category }, price ? `${categoryName(category)}, ${money(price, prices?.currency)}`
             : categoryName(category));
     }));
-    const button = h("button", { class: "primary" }, say("find"));
+    const button = h("button", { class: "primary" }, translate("find"));
     let busy = false;
     const form = h("form", { class: "finder stack", "aria-labelledby": "finder" },
-        h("h2", { id: "finder" }, say("finder")),
-        h("div", { class: "steppers" }, usual.element, others.map((one) => one.field.element), wheelchairs?.element),
-        categories.length > 1 && h("label", null, say("where"), where), button);
+        h("h2", { id: "finder" }, translate("finder")),
+        h("div", { class: "steppers" }, fullPrice.element, others.map((one) => one.field.element), wheelchairs?.element),
+        categories.length > 1 && h("label", null, translate("where"), categorySelect), button);
     form.addEventListener("submit", async (event) => {
         event.preventDefault();
         if (busy) return;
         busy = true;
         const chosen = Object.fromEntries(others.map((one) => [one.type, one.field.value()]).filter(([, count]) => count));
-        await find({ count: usual.value(), types: chosen, wheelchairs: wheelchairs?.value() ?? 0, category: where.value || null })
+        await find({ count: fullPrice.value(), types: chosen, wheelchairs: wheelchairs?.value() ?? 0,
+            category: categorySelect.value || null })
             .finally(() => { busy = false; });
     });
     return form;

@@ -1,7 +1,7 @@
 /* The basket panel. It shows the selected seats with their ticket types, the price including fees, and the time left. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { say } from "../../shared/text.js";
+import { translate } from "../../shared/text.js";
 import { createCountdown } from "../countdown.js";
 import { receipt } from "../receipt.js";
 import { priceOf, typeName, typesOf } from "../what.js";
@@ -11,19 +11,19 @@ import { priceOf, typeName, typesOf } from "../what.js";
 
 /** @param {{ basket: Basket, prices: import("../what.js").Prices|undefined, nameOf(label: string): string,
  *   categoryOf(label: string): string, isAccessible(label: string): boolean,
- *   goOn(order: import("../what.js").Order): void }} options */
-export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, goOn }) {
+ *   onContinue(order: import("../what.js").Order): void }} options */
+export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, onContinue }) {
     const list = h("ul", { class: "chosen" });
     const cost = h("div");
     const next = h("button", { type: "button", class: "primary next", onclick: async () => {
         const order = await basket.settledOrder();
-        if (order) goOn(order);
-    } }, say("go-on"));
+        if (order) onContinue(order);
+    } }, translate("go-on"));
     const countdown = createCountdown({ extend: () => basket.extend(), ended: () => basket.expire() });
     const element = h("section", { class: "basket stack", "aria-labelledby": "basket", hidden: true },
-        h("div", { class: "apart" }, h("h2", { id: "basket" }, say("your-seats")), countdown.element), countdown.question,
+        h("div", { class: "apart" }, h("h2", { id: "basket" }, translate("your-seats")), countdown.element), countdown.question,
         list, cost, next,
-        h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, say("give-back")));
+        h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, translate("give-back")));
 
     /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
      * @param {Place} place */
@@ -31,7 +31,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         const category = categoryOf(place.seat), types = typesOf(prices, category)
             .filter((type) => type !== "wheelchair" || type === place.type || isAccessible(place.seat));
         if (types.length < 2 || place.count) return h("span", { class: "soft small" }, place.type ? typeName(place.type) : "");
-        return h("select", { "aria-label": say("ticket-for", { seat: nameOf(place.seat) }),
+        return h("select", { "aria-label": translate("ticket-for", { seat: nameOf(place.seat) }),
             onchange: (/** @type {Event} */ event) => {
             const type = /** @type {HTMLSelectElement} */ (event.target).value;
             basket.select(basket.selection()
@@ -44,7 +44,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         return h("li", { "data-seat": place.seat },
             h("span", { class: "chosen-name" }, place.count ? `${place.count} × ${place.seat}` : nameOf(place.seat)),
             typeChoice(place),
-            h("button", { type: "button", class: "quiet", "aria-label": say("remove", { seat: nameOf(place.seat) }),
+            h("button", { type: "button", class: "quiet", "aria-label": translate("remove", { seat: nameOf(place.seat) }),
                 onclick: () => basket.select(basket.selection().filter((one) => one !== place)) }, "×"));
     }
     return {

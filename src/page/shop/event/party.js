@@ -7,7 +7,7 @@
 /** Returns the consecutive available seats of a row, from index `from` to the next aisle or unavailable seat.
  * @param {Seat[]} seats @param {number} from
  * @param {(seat: Seat) => boolean} isFree */
-function runFrom(seats, from, isFree) {
+function freeRunFrom(seats, from, isFree) {
     const run = [];
     for (let i = from; i < seats.length && isFree(seats[i]); i++) {
         run.push(seats[i]);
@@ -21,27 +21,27 @@ const placeOf = (seat, type) => ({ seat: seat.label, ...type && { type } });
 
 /** Finds adjacent available seats that include `wheelchairs` wheelchair spaces and `others` other seats. Returns the first such
  * block with the most companion seats, or null if there is none.
- * @param {Iterable<Seat>} house All seats, in row order. @param {number} wheelchairs @param {number} others
+ * @param {Iterable<Seat>} allSeats All seats, in row order. @param {number} wheelchairs @param {number} others
  * @param {(seat: Seat) => boolean} isFree
  * @param {(category: string) => string|null} typeOf Returns the ticket type for a wheelchair user in a category.
  * @returns {Place[]|null} */
-export function findParty(house, wheelchairs, others, isFree, typeOf) {
+export function findParty(allSeats, wheelchairs, others, isFree, typeOf) {
     /** @type {{ places: Place[], companions: number }|null} */
     let best = null;
-    for (const { seats } of new Set([...house].map((seat) => seat.row))) {
+    for (const { seats } of new Set([...allSeats].map((seat) => seat.row))) {
         for (let from = 0; from < seats.length; from++) {
-            const run = runFrom(seats, from, isFree);
-            const users = run.filter((seat) => seat.accessible).slice(0, wheelchairs);
+            const run = freeRunFrom(seats, from, isFree);
+            const spaces = run.filter((seat) => seat.accessible).slice(0, wheelchairs);
             const beside = run.filter((seat) => !seat.accessible);
-            const near = (/** @type {Seat} */ seat) => Math.min(...users.map((user) =>
-                Math.abs(run.indexOf(user) - run.indexOf(seat))));
-            if (users.length < wheelchairs || beside.length < others) continue;
-            const company = beside.sort((a, b) => near(a) - near(b)
+            const distanceToUser = (/** @type {Seat} */ seat) => Math.min(...spaces.map((space) =>
+                Math.abs(run.indexOf(space) - run.indexOf(seat))));
+            if (spaces.length < wheelchairs || beside.length < others) continue;
+            const neighbors = beside.sort((a, b) => distanceToUser(a) - distanceToUser(b)
                 || Number(b.companion ?? false) - Number(a.companion ?? false)).slice(0, others);
-            const companions = company.filter((seat) => seat.companion).length;
+            const companions = neighbors.filter((seat) => seat.companion).length;
             if (!best || companions > best.companions) {
-                best = { companions, places: [...users.map((seat) => placeOf(seat, typeOf(seat.category))),
-                    ...company.map((seat) => placeOf(seat, null))] };
+                best = { companions, places: [...spaces.map((seat) => placeOf(seat, typeOf(seat.category))),
+                    ...neighbors.map((seat) => placeOf(seat, null))] };
             }
         }
     }

@@ -2,24 +2,24 @@
  * request they satisfy. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
-import { say } from "../../shared/text.js";
+import { translate } from "../../shared/text.js";
 import { browserStore } from "../../shared/storage.js";
 import { categoryName } from "../what.js";
 import { stepper } from "./finder.js";
-import { textOf } from "./notice.js";
+import { errorMessage } from "./notice.js";
 
-const KEPT = "usher-waits";
+const STORAGE_KEY = "usher-waits";
 
 /** Returns the buyer's waiting list requests by event ID. They are kept in localStorage so that they survive a reload.
  * @returns {Record<string, { count: number, category?: string }>} */
-function kept() { return JSON.parse(browserStore.getItem(KEPT) ?? "{}"); }
+function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
 
 /** Saves the buyer's waiting list request for an event, or deletes it if it is null.
- * @param {string} event @param {{ count: number, category?: string }|null} wish */
-function keep(event, wish) {
-    const all = kept();
-    if (wish) all[event] = wish; else delete all[event];
-    browserStore.setItem(KEPT, JSON.stringify(all));
+ * @param {string} event @param {{ count: number, category?: string }|null} criteria */
+function saveRequest(event, criteria) {
+    const all = savedRequests();
+    if (criteria) all[event] = criteria; else delete all[event];
+    browserStore.setItem(STORAGE_KEY, JSON.stringify(all));
 }
 
 /** Creates the waiting list section. `offered` is called with the order once seats are held for the buyer.
@@ -28,46 +28,47 @@ export function createWaiting(event, categories, offered) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
 
     /** Joins the waiting list, or refreshes the buyer's position if they have already joined.
-     * @param {{ count: number, category?: string }} wish */
-    async function wait(wish) {
+     * @param {{ count: number, category?: string }} criteria */
+    async function join(criteria) {
         try {
-            const answer = await request("POST", "/shop/wait", { event, ...wish });
-            keep(event, answer.place ? wish : null);
-            if (answer.order) return offered(answer);
-            if (!answer.place) return ask();
-            fill(element, h("h2", { id: "waiting" }, say("in-line", { place: answer.place })),
-                h("p", null, say("in-line-text", { count: wish.count })),
-                h("button", { type: "button", onclick: leave }, say("leave-line")));
-            announce(say("in-line", { place: answer.place }));
+            const response = await request("POST", "/shop/wait", { event, ...criteria });
+            saveRequest(event, response.place ? criteria : null);
+            if (response.order) return offered(response);
+            if (!response.place) return showForm();
+            fill(element, h("h2", { id: "waiting" }, translate("in-line", { place: response.place })),
+                h("p", null, translate("in-line-text", { count: criteria.count })),
+                h("button", { type: "button", onclick: leave }, translate("leave-line")));
+            announce(translate("in-line", { place: response.place }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            ask(textOf(error, (label) => label));
+            showForm(errorMessage(error, (label) => label));
         }
     }
     async function leave() {
         await request("POST", "/shop/leave", { event }).catch(() => { /* The buyer may already be off the list. */ });
-        keep(event, null);
-        ask();
+        saveRequest(event, null);
+        showForm();
     }
-    /** Shows the form for joining the list, with an optional error message. @param {string} [fault] */
-    function ask(fault) {
-        const count = stepper(say("seats"), "", 2);
-        const where = h("select", null, h("option", { value: "" }, say("anywhere")),
+    /** Shows the form for joining the list, with an optional error message. @param {string} [errorText] */
+    function showForm(errorText) {
+        const count = stepper(translate("seats"), "", 2);
+        const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")),
             categories.map((category) => h("option", { value: category }, categoryName(category))));
-        fill(element, h("h2", { id: "waiting" }, say("sold-out")), h("p", null, say("waiting-text")), count.element,
-            categories.length > 1 && h("label", null, say("where"), where),
-            fault && h("p", { class: "fault", role: "alert" }, fault),
+        fill(element, h("h2", { id: "waiting" }, translate("sold-out")), h("p", null, translate("waiting-text")), count.element,
+            categories.length > 1 && h("label", null, translate("where"), categorySelect),
+            errorText && h("p", { class: "fault", role: "alert" }, errorText),
             h("button", { type: "button", class: "primary",
-                onclick: () => wait({ count: count.value(), ...where.value && { category: where.value } }) }, say("wait")));
+                onclick: () => join({ count: count.value(), ...categorySelect.value && { category: categorySelect.value } }) },
+                    translate("wait")));
     }
-    const before = kept()[event];
-    if (before) wait(before); else ask();
+    const before = savedRequests()[event];
+    if (before) join(before); else showForm();
     return {
         element,
         /** Checks whether seats are now held for the buyer. Does nothing if the buyer is not on the list. */
-        look() {
-            const wish = kept()[event];
-            return wish ? wait(wish) : undefined;
+        refresh() {
+            const criteria = savedRequests()[event];
+            return criteria ? join(criteria) : undefined;
         },
     };
 }

@@ -1,27 +1,27 @@
 /* The checkout page: the buyer's contact details, the price including fees, and the button that completes the order. */
 import { Problem, request } from "../../shared/api.js";
-import { fill, h, mark } from "../../shared/dom.js";
+import { fill, h, setAttribute } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { language, say } from "../../shared/text.js";
+import { language, translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
 import { tabStore } from "../../shared/storage.js";
-import { textOf } from "../event/notice.js";
+import { errorMessage } from "../event/notice.js";
 import { createCountdown } from "../countdown.js";
-import { embedded, tellSite } from "../frame.js";
+import { embedded, notifyEmbedder } from "../frame.js";
 import { receipt } from "../receipt.js";
 import { seatsOf } from "./ticket.js";
 import { timeOf, titleOf } from "../what.js";
 
 /** @typedef {import("../what.js").Order} Order */
 
-const KEPT = "usher-contact"; // The sessionStorage key for the partly filled form.
+const STORAGE_KEY = "usher-contact"; // The sessionStorage key for the partly filled form.
 
 /** Creates a required contact field with a label and a place for its error message.
  * @param {string} name @param {Record<string, any>} attributes */
 function field(name, attributes) {
-    const fault = h("span", { class: "fault", id: `${name}-fault`, hidden: true });
+    const errorSlot = h("span", { class: "fault", id: `${name}-fault`, hidden: true });
     const input = h("input", { name, required: true, "aria-describedby": `${name}-fault`, ...attributes });
-    return { input, fault, element: h("label", null, say(`contact-${name}`), input, fault) };
+    return { input, errorSlot, element: h("label", null, translate(`contact-${name}`), input, errorSlot) };
 }
 
 /** If an order's URL has this query string and a guest key, the page redirects straight to the payment page. */
@@ -48,34 +48,35 @@ async function goToPayment(checkout, order) {
 }
 
 /** Shows or clears a field's error message. Returns the input if it is invalid, and null otherwise.
- * @param {{ input: HTMLInputElement, fault: HTMLElement }} field @param {string} message */
-function validate({ input, fault }, message) {
+ * @param {{ input: HTMLInputElement, errorSlot: HTMLElement }} field @param {string} message */
+function validate({ input, errorSlot }, message) {
     const invalid = !input.checkValidity() || (input.type === "text" && !input.value.trim());
-    mark(input, "aria-invalid", invalid ? "true" : null);
-    fault.textContent = invalid ? message : "";
-    fault.hidden = !invalid;
+    setAttribute(input, "aria-invalid", invalid ? "true" : null);
+    errorSlot.textContent = invalid ? message : "";
+    errorSlot.hidden = !invalid;
     return invalid ? input : null;
 }
 
 /** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
  * @param {string} venue The venue's name, for the consent text. */
 function contactFields(venue) {
-    const saved = JSON.parse(tabStore.getItem(KEPT) ?? "{}");
+    const saved = JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "{}");
     const name = field("name", { autocomplete: "name", maxlength: 200, value: saved.name ?? "" });
     const email = field("email", { type: "email", autocomplete: "email", maxlength: 254, value: saved.email ?? "" });
     const consent = {
         input: h("input", { type: "checkbox", name: "consent", required: true, "aria-describedby": "consent-fault" }),
-        fault: h("span", { class: "fault", id: "consent-fault", hidden: true }),
+        errorSlot: h("span", { class: "fault", id: "consent-fault", hidden: true }),
     };
     return {
         elements: [name.element, email.element,
-            h("label", { class: "choice" }, consent.input, h("span", null, say("consent", { theatre: venue }), consent.fault))],
+            h("label", { class: "choice" }, consent.input,
+                h("span", null, translate("consent", { theatre: venue }), consent.errorSlot))],
         focus: () => name.input.focus({ preventScroll: true }),
-        save: () => tabStore.setItem(KEPT, JSON.stringify({ name: name.input.value, email: email.input.value })),
+        save: () => tabStore.setItem(STORAGE_KEY, JSON.stringify({ name: name.input.value, email: email.input.value })),
         /** Returns the contact details. If a field is invalid, it focuses that field and returns null. */
         read() {
-            const invalid = [validate(name, say("name-fault")), validate(email, say("email-fault")),
-                validate(consent, say("consent-fault"))].find(Boolean);
+            const invalid = [validate(name, translate("name-fault")), validate(email, translate("email-fault")),
+                validate(consent, translate("consent-fault"))].find(Boolean);
             invalid?.focus();
             return invalid ? null
                 : { name: name.input.value.trim(), email: email.input.value.trim(), consent: true, language: language() };
@@ -86,7 +87,7 @@ function contactFields(venue) {
 /** Returns the event's title and time, with a link back to the seat map. @param {import("../what.js").ShopEvent} event */
 function heading(event) {
     return h("header", { class: "event-heading" },
-        h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, say("other-seats"))),
+        h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, translate("other-seats"))),
         h("h1", { tabindex: -1 }, titleOf(event)),
         h("p", { class: "soft" }, [timeOf(event), event.attributes.place].filter(Boolean).join(" · ")));
 }
@@ -95,8 +96,8 @@ function heading(event) {
  * @param {Order} order @param {ReturnType<typeof createCountdown>} countdown @param {boolean} paysAtDoor */
 function summary(order, countdown, paysAtDoor) {
     return h("section", { class: "card stack summary", "aria-labelledby": "summary" },
-        h("div", { class: "apart" }, h("h2", { id: "summary" }, say("your-seats")), countdown.element), countdown.question,
-        h("p", null, seatsOf(order)), receipt(order), paysAtDoor && h("p", { class: "soft small" }, say("at-door-text")));
+        h("div", { class: "apart" }, h("h2", { id: "summary" }, translate("your-seats")), countdown.element), countdown.question,
+        h("p", null, seatsOf(order)), receipt(order), paysAtDoor && h("p", { class: "soft small" }, translate("at-door-text")));
 }
 
 /** Renders the checkout for a held order. Submitting it books the order, or leads to the venue's payment page if it has one.
@@ -105,7 +106,7 @@ function summary(order, countdown, paysAtDoor) {
  * @param {(message?: string) => Promise<void>} reload Fetches the order and renders it again.
  * @param {string} [message] An error to show above the button, such as the reason for a reload. */
 export function showCheckout(main, { checkout, name }, order, event, reload, message) {
-    const fields = contactFields(name || say("the-theatre"));
+    const fields = contactFields(name || translate("the-theatre"));
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: !message }, message);
     const countdown = createCountdown({
         async extend() { countdown.set((await request("POST", "/shop/extend", { order: order.order })).expires_at); },
@@ -128,14 +129,14 @@ export function showCheckout(main, { checkout, name }, order, event, reload, mes
             }
             await request("POST", "/shop/confirm", { order: order.order, price: order.price, contact });
             countdown.stop();
-            tellSite("booked", { order: order.order });
+            notifyEmbedder("booked", { order: order.order });
             await reload();
             main.querySelector("h1")?.focus();
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             if (error.code === "EXPIRED") return reload();
-            if (error.code === "CONFLICT") return reload(say("order-changed"));
-            errorNote.textContent = textOf(error, (label) => label);
+            if (error.code === "CONFLICT") return reload(translate("order-changed"));
+            errorNote.textContent = errorMessage(error, (label) => label);
             errorNote.hidden = false;
         }
         busy = false;
@@ -143,8 +144,8 @@ export function showCheckout(main, { checkout, name }, order, event, reload, mes
 
     const action = order.price > 0 ? checkout ? "pay" : "book-at-door" : "book";
     const form = h("form", { class: "card stack", novalidate: true, onsubmit: submit, oninput: fields.save },
-        h("h2", null, say("about-you")), fields.elements, errorNote,
-        h("button", { class: "primary next" }, say(action, { price: money(order.price, order.currency) })));
+        h("h2", null, translate("about-you")), fields.elements, errorNote,
+        h("button", { class: "primary next" }, translate(action, { price: money(order.price, order.currency) })));
     fill(main, h("div", { class: "checkout" }, heading(event), form, summary(order, countdown, action === "book-at-door")));
     countdown.set(order.expires_at);
     fields.focus();

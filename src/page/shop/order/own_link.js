@@ -9,15 +9,15 @@ let orderPath = "", key = "";
  * @param {string|null} id The order's ID, or null if the buyer no longer has an order. */
 export async function rememberOrder(id) {
     orderPath = id ? publicPath(`/orders/${encodeURIComponent(id)}`) : "";
-    if (id && !key) key = await request("GET", "/shop/key").then((answer) => answer.key, () => "");
+    if (id && !key) key = await request("GET", "/shop/key").then((response) => response.key, () => "");
 }
 
 /** Returns the link that continues the buyer's session at `origin`. It points to their order, or else to the current page.
  * @param {string} origin */
-export const ownLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
+export const privateLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
 
 /** If the page was opened through a private link, adopts its guest key and removes the key from the address bar. */
-export async function takeKey() {
+export async function adoptGuestKey() {
     // The fragment is empty or an ordinary anchor.
     if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return;
     await request("POST", "/shop/key", { key: location.hash.slice(1) });

@@ -4,14 +4,14 @@ import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { createSeatMap } from "../../shared/seat_map.js";
-import { ask, askEvent, orderAt } from "../data/ask.js";
-import { askLayout } from "../data/layout.js";
+import { runCommand, fetchEvent, orderAt } from "../data/ask.js";
+import { fetchLayout } from "../data/layout.js";
 import { titleOf } from "../data/words.js";
-import { countsLine, eventHead } from "../parts/event_bar.js";
-import { addressOf, repeat } from "../parts/go.js";
+import { countsLine, eventHeader } from "../parts/event_bar.js";
+import { staffUrl, poll } from "../parts/go.js";
 import { movePanel, swapPanel } from "./move_panel.js";
 import { orderPanel, seatsOf } from "./order_panel.js";
-import { problemBox } from "../parts/problem.js";
+import { errorBox } from "../parts/problem.js";
 import { blockedPanel, salePanel, startPanel } from "./sale_panel.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
@@ -24,9 +24,10 @@ import { blockedPanel, salePanel, startPanel } from "./sale_panel.js";
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
 /** The interface through which the panels read and update the view.
  * @typedef {{ event: Event, prices: any, set(task: Task): void, task(): Task, refresh(): Promise<void>,
- *   say(text: string): void, categoryOf(label: string): string }} Desk */
+ *   announce(text: string): void, categoryOf(label: string): string }} Desk */
 
-const STATES = /** @type {Record<string, string>} */ ({ free: "available", held: "held", booked: "sold", blocked: "blocked" });
+const STATE_LABELS = /** @type {Record<string, string>} */ ({ free: "available", held: "held", booked: "sold",
+    blocked: "blocked" });
 
 /** Returns a seat's accessible name and tooltip, such as "C4, Stalls, sold". @param {MapSeat} seat */
 function describe(seat) {
@@ -35,7 +36,7 @@ function describe(seat) {
     const section = seat.row.section.replaceAll("_", " "), category = seat.category.replaceAll("_", " ");
     return [seat.label, section !== "main" && section, category !== "default"
         && category.toLowerCase() !== section.toLowerCase() && category,
-        ...marks, STATES[seat.state] ?? seat.state].filter(Boolean).join(", ");
+        ...marks, STATE_LABELS[seat.state] ?? seat.state].filter(Boolean).join(", ");
 }
 
 /** Returns a copy of a list with an item added, or removed if it was already there.
@@ -44,7 +45,7 @@ const toggle = (list, one) => list.includes(one) ? list.filter((other) => other 
 
 /** Returns the task that results from clicking a seat, or null if the seat's order must be fetched first.
  * @param {Task} task @param {MapSeat} seat @returns {Task|null} */
-function picked(task, seat) {
+function taskAfterClick(task, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
         const to = toggle(task.to, label);
@@ -79,7 +80,7 @@ function panelOf(desk, task) {
 }
 
 /** Returns the labels of the seats that the map highlights for a task. @param {Task} task */
-function marked(task) {
+function highlightedSeats(task) {
     if (task.kind === "move" || task.kind === "swap") return [...task.seats, ...task.to];
     return task.kind === "start" ? [] : task.seats;
 }
@@ -87,8 +88,8 @@ function marked(task) {
 /** Opens the order whose ID is in the URL, next to the seat map of its event.
  * @param {import("../staff.js").Context} context */
 export async function openOrder(context) {
-    const { order, seats: [{ event }] } = /** @type {Order} */ (await ask("order", { order: context.params[0] }));
-    history.replaceState(null, "", `${addressOf("events", event)}?order=${encodeURIComponent(order)}`);
+    const { order, seats: [{ event }] } = /** @type {Order} */ (await runCommand("order", { order: context.params[0] }));
+    history.replaceState(null, "", `${staffUrl("events", event)}?order=${encodeURIComponent(order)}`);
     return open({ ...context, params: [event], query: new URLSearchParams({ order }) });
 }
 
@@ -102,20 +103,20 @@ function createDesk(event, prices, map, panel, counts) {
     let task = { kind: "start" };
     /** @type {Desk} */
     const desk = {
-        event, prices, task: () => task, say: announce,
+        event, prices, task: () => task, announce: announce,
         categoryOf: (label) => map.seats.get(label)?.category ?? "default",
         async refresh() {
-            Object.assign(event, await askEvent(event.event));
+            Object.assign(event, await fetchEvent(event.event));
             counts.update(event);
             for (const area of event.areas ?? []) {
-                map.noteArea(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
+                map.setAreaCaption(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
             }
         },
         set(next) {
             const hadFocus = panel.contains(document.activeElement);
             const focusedId = next.kind === task.kind && document.activeElement?.id;
             task = next;
-            map.select(marked(task));
+            map.select(highlightedSeats(task));
             fill(panel, panelOf(desk, task));
             // The focused element was just replaced. If it has no successor, focus the panel so that Tab continues there.
             if (hadFocus) ((focusedId && document.getElementById(focusedId)) || panel).focus({ preventScroll: true });
@@ -131,7 +132,7 @@ async function selectSeat(desk, panel, seat) {
         announce(`${seat.label} is not available`);
         return;
     }
-    const next = picked(desk.task(), seat);
+    const next = taskAfterClick(desk.task(), seat);
     if (next) {
         desk.set(next);
         return;
@@ -144,7 +145,7 @@ async function selectSeat(desk, panel, seat) {
         // On narrow screens, the panel is below the map.
         if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ behavior: "smooth", block: "start" });
     } catch (error) {
-        fill(panel, problemBox(error));
+        fill(panel, errorBox(error));
     }
 }
 
@@ -177,9 +178,9 @@ function resetOnEscape(desk, event) {
 /** Opens the view of an event. If the query has `order`, that order is shown in the panel.
  * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
-    const event = await askEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
-    const [layout, seats, prices] = await Promise.all([askLayout(event.chart), request("GET", `${path}/seats`),
-        ask("prices", { event: id }).catch(() => null)]);
+    const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
+    const [layout, seats, prices] = await Promise.all([fetchLayout(event.chart), request("GET", `${path}/seats`),
+        runCommand("prices", { event: id }).catch(() => null)]);
     const counts = countsLine(event);
     const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "Selection" });
     const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seat map for ${titleOf(event)}`,
@@ -199,15 +200,15 @@ export async function open({ params: [id], query }) {
     await desk.refresh();
     const orderId = query.get("order");
     if (orderId) {
-        const order = await ask("order", { order: orderId });
+        const order = await runCommand("order", { order: orderId });
         desk.set({ kind: "order", order, seats: seatsOf(order, id) });
         map.show(seatsOf(order, id));
     }
-    const stopPolling = repeat(2000, desk.refresh);
+    const stopPolling = poll(2000, desk.refresh);
     return {
         title: titleOf(event), wide: true,
         element: h("div", { class: "desk", onkeydown: (/** @type {KeyboardEvent} */ key) => resetOnEscape(desk, key) },
-            eventHead(event, ""), counts.element, h("div", { class: "map-place" }, map.element), panel),
+            eventHeader(event, ""), counts.element, h("div", { class: "map-place" }, map.element), panel),
         close() {
             stopPolling();
             stream.close();

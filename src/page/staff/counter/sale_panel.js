@@ -1,31 +1,31 @@
 /* The panels for selling, holding and blocking seats. After each change to the selection, a dry run fetches the price and checks
  * the rules, so that staff see a problem before they take payment. */
-import { newKey, Problem } from "../../shared/api.js";
+import { randomKey, Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { ask, tryOut } from "../data/ask.js";
+import { runCommand, dryRun } from "../data/ask.js";
 import { COUNTER, plural } from "../data/words.js";
-import { carryOut, problemBox } from "../parts/problem.js";
+import { runAction, errorBox } from "../parts/problem.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
 /** @typedef {import("./counter.js").Task} Task */
 /** @typedef {Extract<Task, { kind: "sale" }>} Sale */
 
-const QUOTE_AFTER_MS = 120;
+const QUOTE_DELAY_MS = 120;
 
-const newCustomer = () => COUNTER + newKey().slice(0, 10);
+const newCustomer = () => COUNTER + randomKey().slice(0, 10);
 
 /** The details of the sale in progress. They are kept here because the panel is rebuilt whenever the selection changes. */
 const draft = { customer: newCustomer(), name: "", code: "", types: /** @type {Map<string, string>} */ (new Map()) };
 
-export function forgetDraft() {
+export function resetDraft() {
     Object.assign(draft, { customer: newCustomer(), name: "", code: "" });
     draft.types.clear();
 }
 
 /** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
  * @param {Sale} task */
-function wordsOf(task) {
+function seatArguments(task) {
     const typed = (/** @type {string} */ word, /** @type {string} */ label) =>
         draft.types.get(label) ? `${word}=${draft.types.get(label)}` : word;
     return [...task.seats.map((label) => typed(label, label)),
@@ -33,9 +33,10 @@ function wordsOf(task) {
 }
 
 /** Returns the arguments of `book` or `hold` for the current sale. @param {Desk} desk @param {Sale} task */
-function request(desk, task) {
+function saleArguments(desk, task) {
     const name = draft.name.trim();
-    return { event: desk.event.event, customer: draft.customer, seats: wordsOf(task), code: draft.code ? [draft.code] : undefined,
+    return { event: desk.event.event, customer: draft.customer, seats: seatArguments(task),
+        code: draft.code ? [draft.code] : undefined,
         metadata: name ? { name } : undefined };
 }
 
@@ -90,63 +91,64 @@ function chosenList(desk, task, changed) {
 /** @param {Desk} desk @param {Sale} task */
 export function salePanel(desk, task) {
     const size = task.seats.length + [...task.places.values()].reduce((sum, count) => sum + count, 0);
-    const quote = h("div", { class: "quote", "aria-live": "polite" }), fault = h("div");
+    const quote = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div");
     const sell = h("button", { class: "primary large", id: "sell" }, `Sell ${size}`);
     const hold = h("button", { id: "hold" }, "Hold");
     const block = h("button", { id: "block" }, "Block");
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
-    let turn = 0;
+    let generation = 0;
 
     /** Returns a button that selects the seats that the node suggests, unless they include standing places.
      * @param {string[]} words */
-    const instead = (words) => words.length > 0 && words.every((word) => !/[:*]/.test(word))
+    const alternatives = (words) => words.length > 0 && words.every((word) => !/[:*]/.test(word))
         && h("button", { id: "instead", onclick() {
         desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
     } }, `Select ${words.join(", ")}`);
 
     async function price() {
-        const mine = ++turn;
+        const started = ++generation;
         try {
-            const answer = await tryOut("book", request(desk, task));
-            if (mine !== turn) return;
-            fill(quote, answer.lines.length > 1 && priceLines(answer.lines, answer.currency),
-                answer.price > 0 && h("p", { class: "sum" }, money(answer.price, answer.currency)));
-            sell.textContent = answer.price > 0 ? `Sell ${size} for ${money(answer.price, answer.currency)}` : `Sell ${size}`;
+            const response = await dryRun("book", saleArguments(desk, task));
+            if (started !== generation) return;
+            fill(quote, response.lines.length > 1 && priceLines(response.lines, response.currency),
+                response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency)));
+            sell.textContent = response.price > 0
+                ? `Sell ${size} for ${money(response.price, response.currency)}` : `Sell ${size}`;
             sell.disabled = hold.disabled = false;
         } catch (error) {
-            if (mine !== turn) return;
-            fill(quote, problemBox(error, error instanceof Problem && instead(error.instead)));
+            if (started !== generation) return;
+            fill(quote, errorBox(error, error instanceof Problem && alternatives(error.alternatives)));
             sell.disabled = hold.disabled = true;
         }
     }
     function changed() {
         clearTimeout(timer);
-        timer = setTimeout(price, QUOTE_AFTER_MS);
+        timer = setTimeout(price, QUOTE_DELAY_MS);
     }
     /** Runs a button's action and marks the panel as busy. The stream may report the seats as taken before the response arrives,
      * and the mark stops the view from treating that as another customer's purchase.
      * @param {HTMLButtonElement} button @param {() => Promise<void>} work */
-    const own = (button, work) => carryOut(button, fault, async () => {
+    const runBusy = (button, work) => runAction(button, errorSlot, async () => {
         sell.dataset.busy = "";
         await work().finally(() => delete sell.dataset.busy);
     });
-    /** @param {"book"|"hold"} how @param {HTMLButtonElement} button */
-    const take = (how, button) => own(button, async () => {
-        const order = await ask(how, request(desk, task));
-        forgetDraft();
+    /** @param {"book"|"hold"} command @param {HTMLButtonElement} button */
+    const placeOrder = (command, button) => runBusy(button, async () => {
+        const order = await runCommand(command, saleArguments(desk, task));
+        resetDraft();
         desk.set({ kind: "order", order, seats: order.seats.filter((/** @type {any} */ one) => !one.count)
             .map((/** @type {any} */ one) => one.seat) });
-        desk.say(how === "book" ? `Sold ${plural(size, "seat")}` : `Held ${plural(size, "seat")}`);
+        desk.announce(command === "book" ? `Sold ${plural(size, "seat")}` : `Held ${plural(size, "seat")}`);
         await desk.refresh();
     });
-    sell.onclick = () => take("book", sell);
-    hold.onclick = () => take("hold", hold);
-    block.onclick = () => own(block, async () => {
-        await ask("block", { event: desk.event.event, seats: task.seats, reason: draft.name.trim() || undefined });
-        forgetDraft();
+    sell.onclick = () => placeOrder("book", sell);
+    hold.onclick = () => placeOrder("hold", hold);
+    block.onclick = () => runBusy(block, async () => {
+        await runCommand("block", { event: desk.event.event, seats: task.seats, reason: draft.name.trim() || undefined });
+        resetDraft();
         desk.set({ kind: "start" });
-        desk.say(`Blocked ${task.seats.join(", ")}`);
+        desk.announce(`Blocked ${task.seats.join(", ")}`);
     });
     block.hidden = task.places.size > 0;
 
@@ -164,32 +166,32 @@ export function salePanel(desk, task) {
         chosenList(desk, task, changed), h("label", null, "Name", h("small", null, " (optional)"), name),
         h("details", { open: draft.code !== "" }, h("summary", null, "Voucher or promo code"),
             h("label", null, h("span", { class: "unseen" }, "Code"), code)),
-        quote, h("div", { class: "foot stack" }, fault, sell, h("div", { class: "line pair" }, hold, block)));
+        quote, h("div", { class: "foot stack" }, errorSlot, sell, h("div", { class: "line pair" }, hold, block)));
 }
 
 /** @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
 export function blockedPanel(desk, task) {
-    const fault = h("div"), button = h("button", { class: "primary large", id: "unblock" }, `Unblock ${task.seats.length}`);
-    button.onclick = () => carryOut(button, fault, async () => {
-        await ask("unblock", { event: desk.event.event, seats: task.seats });
+    const errorSlot = h("div"), button = h("button", { class: "primary large", id: "unblock" }, `Unblock ${task.seats.length}`);
+    button.onclick = () => runAction(button, errorSlot, async () => {
+        await runCommand("unblock", { event: desk.event.event, seats: task.seats });
         desk.set({ kind: "start" });
-        desk.say(`Unblocked ${task.seats.join(", ")}`);
+        desk.announce(`Unblocked ${task.seats.join(", ")}`);
     });
     return h("div", { class: "stack" }, h("h2", null, plural(task.seats.length, "blocked seat")),
-        h("p", null, task.seats.join(", ")), fault, button);
+        h("p", null, task.seats.join(", ")), errorSlot, button);
 }
 
 /** Returns the panel that is shown while nothing is selected. It finds the best available seats, and closes or reopens sales.
  * @param {Desk} desk */
 export function startPanel(desk) {
-    const fault = h("div");
+    const errorSlot = h("div");
     const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });
     const categories = (desk.event.categories ?? []).filter((name) => name !== "default");
     const category = h("select", { id: "category" }, h("option", { value: "" }, "Best available"),
         categories.map((name) => h("option", { value: name }, name)));
     const button = h("button", { class: "primary", id: "find" }, "Find seats");
-    const find = () => carryOut(button, fault, async () => {
-        const order = await tryOut("best", { events: desk.event.event, customer: draft.customer,
+    const find = () => runAction(button, errorSlot, async () => {
+        const order = await dryRun("best", { events: desk.event.event, customer: draft.customer,
             count: Math.trunc(Number(count.value)) || 1,
             category: category.value || undefined });
         /** @type {import("../data/ask.js").Place[]} */
@@ -199,9 +201,9 @@ export function startPanel(desk) {
         document.getElementById("sell")?.focus();
     });
     const closed = desk.event.status !== "open";
-    const door = h("button", { class: "quiet", id: "door" }, closed ? "Reopen sales" : "Close sales");
-    door.onclick = () => carryOut(door, fault, async () => {
-        await ask(closed ? "open-event" : "close-event", { event: desk.event.event });
+    const salesToggle = h("button", { class: "quiet", id: "door" }, closed ? "Reopen sales" : "Close sales");
+    salesToggle.onclick = () => runAction(salesToggle, errorSlot, async () => {
+        await runCommand(closed ? "open-event" : "close-event", { event: desk.event.event });
         await desk.refresh();
         desk.set({ kind: "start" });
     });
@@ -211,6 +213,6 @@ export function startPanel(desk) {
     } }, h("h2", null, closed ? "Sales are closed" : "Choose seats"),
     h("p", { class: "soft" }, "Click available seats to sell them. Click a sold or held seat to open its order."),
     h("div", { class: "line fields" }, h("label", null, "Number of seats", count),
-        categories.length > 1 && h("label", null, "Category", category)), button, fault, door);
+        categories.length > 1 && h("label", null, "Category", category)), button, errorSlot, salesToggle);
 }
 

@@ -1,7 +1,7 @@
 /* Runs the node's commands through the HTTP API (docs/guides/http.md). */
-import { request, wholeList } from "../../shared/api.js";
+import { request, readPages } from "../../shared/api.js";
 
-/** @typedef {{ key?: string, signal?: AbortSignal, patient?: boolean }} Options */
+/** @typedef {{ key?: string, signal?: AbortSignal, retry?: boolean }} Options */
 /** A seat of an order, or `count` places in a standing area.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
 /** @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
@@ -17,34 +17,34 @@ import { request, wholeList } from "../../shared/api.js";
 /** Runs a command with named arguments and returns its response.
  * @param {string} command @param {Record<string, any>} [values] @param {Options} [options]
  * @returns {Promise<any>} */
-export function ask(command, values = {}, options) {
+export function runCommand(command, values = {}, options) {
     return request("POST", `/v1/${command}`, values, options);
 }
 
 /** Runs a command as a dry run. It returns or throws what the real command would, but changes nothing.
  * @param {string} command @param {Record<string, any>} values @param {Options} [options]
  * @returns {Promise<any>} */
-export function tryOut(command, values, options) {
-    return ask(command, { ...values, dry_run: true }, options);
+export function dryRun(command, values, options) {
+    return runCommand(command, { ...values, dry_run: true }, options);
 }
 
 /** Runs a command that returns a paginated list, and returns the items of all pages.
- * @param {string} command @param {Record<string, any>} [values] @param {number} [most]
+ * @param {string} command @param {Record<string, any>} [values] @param {number} [maxItems]
  * @returns {Promise<any[]>} */
-export function askAll(command, values = {}, most) {
-    return wholeList((after) => ask(command, after ? { ...values, after } : values), most);
+export function fetchAll(command, values = {}, maxItems) {
+    return readPages((after) => runCommand(command, after ? { ...values, after } : values), maxItems);
 }
 
 /** @param {string} id @returns {Promise<Event>} */
-export const askEvent = (id) => ask("event", { event: id });
+export const fetchEvent = (id) => runCommand("event", { event: id });
 
 /** Returns the order that holds or has booked a seat, or null if there is none. It finds the order with a dry run of
  * `cancel-seat`.
  * @param {string} event @param {string} seat @returns {Promise<Order|null>} */
 export async function orderAt(event, seat) {
-    const found = await tryOut("cancel-seat", { event, seat }).catch((problem) => {
+    const found = await dryRun("cancel-seat", { event, seat }).catch((problem) => {
         if (problem.code === "CONFLICT") return null;
         throw problem;
     });
-    return found && ask("order", { order: found.order });
+    return found && runCommand("order", { order: found.order });
 }

@@ -1,5 +1,5 @@
 /* Converts a seating chart, as returned by `chart` and `add-chart --full`, to the layout that the seat map needs. */
-import { ask } from "./ask.js";
+import { runCommand } from "./ask.js";
 
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 /** @typedef {{ label: string, category: string, x?: number, y?: number, table?: string, accessible?: boolean,
@@ -10,7 +10,7 @@ import { ask } from "./ask.js";
 /** Estimates the width of a seat as the median distance between neighbors. Charts use arbitrary units, but the map works in seat
  * widths.
  * @param {ChartSeat[][]} rows */
-function widthOf(rows) {
+function seatWidth(rows) {
     const gaps = rows.flatMap((seats) => seats.slice(1).map((seat, i) => Math.hypot((seat.x ?? 0) - (seats[i].x ?? 0),
         (seat.y ?? 0) - (seats[i].y ?? 0)))).filter((gap) => gap > 0).sort((a, b) => a - b);
     return gaps[Math.floor(gaps.length / 2)] ?? 1;
@@ -22,7 +22,7 @@ export function layoutOf(chart) {
     const seats = rows.flatMap((row) => row.seats);
     const coordinates = seats.length > 0 && seats.every((seat) => seat.x !== undefined && seat.y !== undefined)
         && seats.some((seat) => seat.x !== seats[0].x || seat.y !== seats[0].y);
-    const width = coordinates ? widthOf(rows.map((row) => row.seats)) : 1;
+    const width = coordinates ? seatWidth(rows.map((row) => row.seats)) : 1;
     return {
         coordinates,
         rows: rows.map((row) => ({ row: row.name, section: row.section, seats: row.seats.map(({ label, x, y, ...seat }) =>
@@ -32,16 +32,16 @@ export function layoutOf(chart) {
 }
 
 /** @type {Map<string, Promise<Layout>>} */
-const known = new Map();
+const cache = new Map();
 
 /** Fetches the layout of a chart. Charts never change, so the result is cached.
  * @param {string} chart @returns {Promise<Layout>} */
-export function askLayout(chart) {
-    let layout = known.get(chart);
+export function fetchLayout(chart) {
+    let layout = cache.get(chart);
     if (!layout) {
-        layout = ask("chart", { chart }).then(layoutOf);
-        layout.catch(() => known.delete(chart));
-        known.set(chart, layout);
+        layout = runCommand("chart", { chart }).then(layoutOf);
+        layout.catch(() => cache.delete(chart));
+        cache.set(chart, layout);
     }
     return layout;
 }

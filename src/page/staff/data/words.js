@@ -30,7 +30,7 @@ export function titleOf(event) {
 const format = (when, options) => formatTime(when, locale, options, zone);
 
 /** Formats a time of day, such as "19:30". @param {Moment|number} when */
-export const clock = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
+export const timeOfDay = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
 
 /** Formats a date, such as "Thu 24 Dec". @param {Moment|number} when */
 export const day = (when) => format(when, { weekday: "short", day: "numeric", month: "short" });
@@ -38,20 +38,20 @@ export const day = (when) => format(when, { weekday: "short", day: "numeric", mo
 /** Checks whether two moments are on the same date, in the time zone of the first.
  * @param {Moment|number} when @param {number} other */
 function isSameDay(when, other) {
-    const there = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
-    return format(when, { dateStyle: "medium" }) === format(there, { dateStyle: "medium" });
+    const otherInZone = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
+    return format(when, { dateStyle: "medium" }) === format(otherInZone, { dateStyle: "medium" });
 }
 
 /** Formats a date and time, such as "Thu 24 Dec, 19:30". The year is included unless it is the current one.
  * @param {Moment|number|null} when */
-export function dayAndClock(when) {
+export function dateAndTime(when) {
     if (when === null) return "";
     const year = format(when, { year: "numeric" });
-    return `${day(when)}${year === format(Date.now(), { year: "numeric" }) ? "" : ` ${year}`}, ${clock(when)}`;
+    return `${day(when)}${year === format(Date.now(), { year: "numeric" }) ? "" : ` ${year}`}, ${timeOfDay(when)}`;
 }
 
 /** Formats a date and time, but omits the date if it is today. @param {Moment|number} when */
-export const soon = (when) => isSameDay(when, Date.now()) ? clock(when) : dayAndClock(when);
+export const shortTime = (when) => isSameDay(when, Date.now()) ? timeOfDay(when) : dateAndTime(when);
 
 /** Checks whether an event is on today. Yesterday's events count until five in the morning.
  * @param {Event} event @param {number} [now] */
@@ -61,8 +61,8 @@ export function isToday(event, now = Date.now()) {
 }
 
 /** Rewrites the UTC timestamps in an error message in the venue's local time. @param {string} text */
-export function withClock(text) {
-    return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => soon(Date.parse(stamp)));
+export function localizeTimes(text) {
+    return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }
 
 /** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
@@ -73,12 +73,12 @@ export const COUNTER = "counter-";
  * @param {{ customer: string, metadata?: any }} order */
 export function nameOf(order) {
     const { name, email } = order.metadata ?? {};
-    const said = name || email;
-    return String(said || (order.customer.startsWith(COUNTER) ? "Counter sale" : order.customer));
+    const given = name || email;
+    return String(given || (order.customer.startsWith(COUNTER) ? "Counter sale" : order.customer));
 }
 
 /** @param {{ metadata?: any }} order */
-export const mailOf = (order) => String(order.metadata?.email ?? "");
+export const emailOf = (order) => String(order.metadata?.email ?? "");
 
 /** Formats a place, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */

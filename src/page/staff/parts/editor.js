@@ -8,7 +8,7 @@ export function createEditor({ name, changed }) {
     const field = h("textarea", { id: "source", spellcheck: "false", autocapitalize: "off", autocomplete: "off",
         wrap: "off", "aria-label": name,
         oninput() {
-            number();
+            drawLineNumbers();
             changed();
         },
         onscroll() { numbers.scrollTop = field.scrollTop; },
@@ -21,27 +21,27 @@ export function createEditor({ name, changed }) {
             field.setRangeText(`\n${indent}`, field.selectionStart, field.selectionEnd, "end");
             field.dispatchEvent(new Event("input"));
         } });
-    let wrong = 0, drawn = "";
-    function number() {
+    let errorLine = 0, drawn = "";
+    function drawLineNumbers() {
         const count = field.value.split("\n").length;
-        if (drawn === `${count} ${wrong}`) return; // Most keystrokes do not change the line numbers.
-        drawn = `${count} ${wrong}`;
-        fill(numbers, Array.from({ length: count }, (_, i) => h("span", { class: i + 1 === wrong ? "wrong" : null }, i + 1)));
+        if (drawn === `${count} ${errorLine}`) return; // Most keystrokes do not change the line numbers.
+        drawn = `${count} ${errorLine}`;
+        fill(numbers, Array.from({ length: count }, (_, i) => h("span", { class: i + 1 === errorLine ? "wrong" : null }, i + 1)));
         field.rows = Math.min(Math.max(count + 1, 12), 32);
     }
-    number();
+    drawLineNumbers();
     return {
         element: h("div", { class: "editor" }, numbers, field), field,
         get value() { return field.value; },
         set value(text) {
             field.value = text;
-            wrong = 0;
-            number();
+            errorLine = 0;
+            drawLineNumbers();
         },
         /** Marks a line as having an error. Pass 0 to clear the mark. @param {number} line */
         mark(line) {
-            wrong = line;
-            number();
+            errorLine = line;
+            drawLineNumbers();
         },
         /** Focuses the editor and selects a line. @param {number} line */
         jump(line) {

@@ -1,7 +1,7 @@
 /* The header and the seat counts that all views of an event share. */
 import { fill, h } from "../../shared/dom.js";
-import { dayAndClock, startOf, titleOf } from "../data/words.js";
-import { addressOf } from "./go.js";
+import { dateAndTime, startOf, titleOf } from "../data/words.js";
+import { staffUrl } from "./go.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
@@ -15,7 +15,7 @@ export function totals(event) {
 
 /** Creates a bar that shows the sold, held and blocked shares of an event. Call update() to refresh it.
  * @param {Event} event */
-export function fullness(event) {
+export function occupancyBar(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
     const element = h("span", { class: "fullness", "aria-hidden": "true" }, sold, held, blocked);
     /** @param {Event} now */
@@ -40,7 +40,7 @@ export function countsLine(event) {
         /** @type {[string, string, number][]} */
         const parts = [["sold", "sold", sold], ["held", "held", held], ["free", "available", free],
             ["blocked", "blocked", blocked]];
-        fill(element, parts.map(([look, name, count]) => h("div", { class: look }, h("dt", null, name),
+        fill(element, parts.map(([className, name, count]) => h("div", { class: className }, h("dt", null, name),
             h("dd", { class: count === 0 ? "none" : null }, count))));
     }
     update(event);
@@ -49,18 +49,19 @@ export function countsLine(event) {
 
 const VIEWS = [["", "Seats"], ["list", "Orders"], ["waiting", "Waiting list"]];
 
-/** Returns an event's header: its title, its start time and the tabs for its views. `here` is the current tab's path segment.
- * @param {Event} event @param {string} here */
-export function eventHead(event, here) {
+/** Returns an event's header: its title, its start time and the tabs for its views. `currentTab` is the current tab's
+ * path segment.
+ * @param {Event} event @param {string} currentTab */
+export function eventHeader(event, currentTab) {
     return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
-        h("p", { class: "soft" }, dayAndClock(startOf(event)), event.status === "open" ? "" : " · closed")),
+        h("p", { class: "soft" }, dateAndTime(startOf(event)), event.status === "open" ? "" : " · closed")),
         h("nav", { class: "tabs no-print", "aria-label": "This event" }, VIEWS.map(([part, name]) => h("a", {
-            href: part ? addressOf("events", event.event, part) : addressOf("events", event.event),
-            "aria-current": part === here ? "page" : null }, name))));
+            href: part ? staffUrl("events", event.event, part) : staffUrl("events", event.event),
+            "aria-current": part === currentTab ? "page" : null }, name))));
 }
 
 /** Returns the header and counts for views without a seat map. It matches the map view, so nothing shifts between tabs.
- * @param {Event} event @param {string} here */
-export function eventTop(event, here) {
-    return h("div", { class: "desk-top" }, eventHead(event, here), countsLine(event).element);
+ * @param {Event} event @param {string} currentTab */
+export function eventHeaderWithCounts(event, currentTab) {
+    return h("div", { class: "desk-top" }, eventHeader(event, currentTab), countsLine(event).element);
 }

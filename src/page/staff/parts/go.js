@@ -3,17 +3,17 @@ import { publicPath } from "../../shared/paths.js";
 
 /** Navigates to another view without reloading the page.
  * @param {string} address @param {any} [state] Stored in the history entry, so it survives a reload. */
-export function go(address, state = null) {
+export function navigate(address, state = null) {
     history.pushState(state, "", address);
     window.dispatchEvent(new PopStateEvent("popstate"));
 }
 
 /** Builds a URL under /staff from path segments, which are escaped. @param {...string} parts */
-export const addressOf = (...parts) => publicPath(["/staff", ...parts.map(encodeURIComponent)].join("/"));
+export const staffUrl = (...parts) => publicPath(["/staff", ...parts.map(encodeURIComponent)].join("/"));
 
 /** Calls `work` every `ms` milliseconds while the page is visible. Calls never overlap.
  * @param {number} ms @param {() => Promise<void>} work @returns {() => void} A function that stops the polling. */
-export function repeat(ms, work) {
+export function poll(ms, work) {
     let busy = false;
     const timer = setInterval(async () => {
         if (busy || document.hidden) return;

@@ -1,40 +1,40 @@
 /* Error messages and confirmation dialogs for the box office. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
-import { withClock } from "../data/words.js";
+import { localizeTimes } from "../data/words.js";
 
-const SENTENCES = /** @type {Record<string, string>} */ ({
+const MESSAGES = /** @type {Record<string, string>} */ ({
     OFFLINE: "Cannot reach the server. Check whether the change was saved before you try again.",
     NOQUORUM: "Sales are paused because too few servers are reachable. They will resume automatically.",
     NOPERM: "You do not have permission to do this.",
 });
 
 /** Capitalizes the first letter of a text. @param {string} text */
-const sentence = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
+const capitalize = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
 
 /** Returns an error's hint without the parts that are meant for the command line: those with an option, and the
  * summary of a dry run, which is the last part if the error has the field `rules`.
  * @param {Problem} error */
 export function hintOf(error) {
     const parts = error.hint?.split("; ") ?? [];
-    if (error.answer.rules?.length > 0) parts.pop();
-    return parts.filter((part) => !/--\w/.test(part)).map(withClock).join("; ") || undefined;
+    if (error.json.rules?.length > 0) parts.pop();
+    return parts.filter((part) => !/--\w/.test(part)).map(localizeTimes).join("; ") || undefined;
 }
 
 /** Returns the message and the hint that staff see for an error. @param {unknown} error */
-export function wordsOf(error) {
+export function describeError(error) {
     if (!(error instanceof Problem)) return { text: "Something went wrong. Please reload the page.", hint: String(error) };
-    const known = SENTENCES[error.code];
-    return { text: known ?? sentence(withClock(error.detail)), hint: known ? error.detail : hintOf(error) };
+    const known = MESSAGES[error.code];
+    return { text: known ?? capitalize(localizeTimes(error.detail)), hint: known ? error.detail : hintOf(error) };
 }
 
 /** Returns an alert box that describes an error.
  * @param {unknown} error
  * @param {...(import("../../shared/dom.js").Child)} more Extra content, such as a button that offers an alternative. */
-export function problemBox(error, ...more) {
-    const { text, hint } = wordsOf(error);
+export function errorBox(error, ...more) {
+    const { text, hint } = describeError(error);
     return h("div", { class: "note bad problem", role: "alert" }, h("p", null, h("strong", null, text)),
-        hint && h("p", { class: "small" }, sentence(hint)), more);
+        hint && h("p", { class: "small" }, capitalize(hint)), more);
 }
 
 /** Shows a confirmation dialog and resolves to true if the user confirms.
@@ -42,7 +42,7 @@ export function problemBox(error, ...more) {
  * @param {{ text?: import("../../shared/dom.js").Child, danger?: boolean, dismiss?: string }} [options] `dismiss` is the label
  * of the other button.
  * @returns {Promise<boolean>} */
-export function confirmed(question, verb, options = {}) {
+export function confirmDialog(question, verb, options = {}) {
     return new Promise((resolve) => {
         const yes = h("button", { value: "yes", class: options.danger ? "primary grave" : "primary" }, verb);
         const dialog = h("dialog", { "aria-labelledby": "question" }, h("form", { method: "dialog", class: "stack" },
@@ -57,15 +57,15 @@ export function confirmed(question, verb, options = {}) {
     });
 }
 
-/** Runs a button's action. The button is disabled until the action finishes, and any error is shown in `place`.
- * @param {HTMLButtonElement|null} button @param {Element} place @param {() => Promise<void>} work */
-export async function carryOut(button, place, work) {
-    place.replaceChildren();
+/** Runs a button's action. The button is disabled until the action finishes, and any error is shown in `errorSlot`.
+ * @param {HTMLButtonElement|null} button @param {Element} errorSlot @param {() => Promise<void>} work */
+export async function runAction(button, errorSlot, work) {
+    errorSlot.replaceChildren();
     if (button) button.disabled = true;
     try {
         await work();
     } catch (error) {
-        place.replaceChildren(problemBox(error));
+        errorSlot.replaceChildren(errorBox(error));
     } finally {
         if (button) button.disabled = false;
     }

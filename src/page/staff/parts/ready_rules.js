@@ -2,7 +2,7 @@
 import { h } from "../../shared/dom.js";
 
 /** The label and the Lua source of each rule. @type {[string, string][]} */
-export const READY = [
+export const COMMON_RULES = [
     ["Limit each customer to 6 seats", "rules.max_per_customer(6)"],
     ["Prevent single empty seats", "rules.no_orphans { aisles = true }"],
     ["Require adjacent seats", "rules.adjacent {}"],
@@ -31,8 +31,8 @@ export function withRule(source, rule) {
     return /\blocal rules\b/.test(code) ? text : `local rules = require "usher.rules"\n\n${text}`;
 }
 
-/** @param {(rule: string) => void} chosen */
-export function readyRules(chosen) {
-    return h("details", { class: "ready" }, h("summary", null, "Common rules"), h("ul", null, READY.map(([words, rule]) =>
-        h("li", null, h("button", { class: "quiet", title: rule, onclick: () => chosen(rule) }, words)))));
+/** @param {(rule: string) => void} onChoose */
+export function commonRules(onChoose) {
+    return h("details", { class: "ready" }, h("summary", null, "Common rules"), h("ul", null, COMMON_RULES.map(([label, rule]) =>
+        h("li", null, h("button", { class: "quiet", title: rule, onclick: () => onChoose(rule) }, label)))));
 }

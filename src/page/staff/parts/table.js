@@ -3,19 +3,21 @@
 import { h } from "../../shared/dom.js";
 
 /** @typedef {import("../../shared/dom.js").Child} Child */
-/** @typedef {[name: string, look?: string]} Column */
+/** @typedef {[name: string, className?: string]} Column */
 
 /** Returns a table with column headings and the given body.
  * @param {Column[]} columns @param {HTMLElement} body @param {Child} [caption] */
-export function sheet(columns, body, caption) {
-    const heads = columns.map(([name, look]) => name ? h("th", { scope: "col", class: look }, name) : h("td", { class: look }));
+export function dataTable(columns, body, caption) {
+    const heads = columns.map(([name, className]) => name
+        ? h("th", { scope: "col", class: className }, name) : h("td", { class: className }));
     return h("div", { class: "sheet" }, h("table", null, caption, h("thead", null, h("tr", null, heads)), body));
 }
 
 /** Returns a table row. The cell in the first column that has a heading becomes the row header.
- * @param {Column[]} columns @param {(Child|Child[])[]} cells @param {string|null} [look] */
-export function line(columns, cells, look) {
+ * @param {Column[]} columns @param {(Child|Child[])[]} cells @param {string|null} [className] */
+export function tableRow(columns, cells, className) {
     const about = columns.findIndex(([name]) => name !== "");
-    return h("tr", { class: look }, cells.map((cell, i) => i === about ? h("th", { scope: "row", class: columns[i][1] }, cell)
+    return h("tr", { class: className }, cells.map((cell, i) => i === about
+        ? h("th", { scope: "row", class: columns[i][1] }, cell)
         : h("td", { class: columns[i][1] }, cell)));
 }

@@ -1,13 +1,13 @@
 /* The cluster view. It shows each node's role and replication lag, and the results of the `doctor` checks. */
 import { fill, h } from "../../shared/dom.js";
-import { ask } from "../data/ask.js";
+import { runCommand } from "../data/ask.js";
 import { plural } from "../data/words.js";
-import { repeat } from "../parts/go.js";
-import { carryOut, confirmed, problemBox } from "../parts/problem.js";
-import { line, sheet } from "../parts/table.js";
+import { poll } from "../parts/go.js";
+import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
+import { tableRow, dataTable } from "../parts/table.js";
 
-const EVERY_MS = 2000;
-const WORDS = /** @type {Record<string, string>} */ ({ ok: "OK", warn: "warning", error: "error" });
+const POLL_MS = 2000;
+const STATUS_LABELS = /** @type {Record<string, string>} */ ({ ok: "OK", warn: "warning", error: "error" });
 
 /** @type {import("../parts/table.js").Column[]} */
 const COLUMNS = [["Node"], ["Role"], ["Lag", "number wide"], ["Write latency", "number wide"], ["Uptime", "wide"],
@@ -22,50 +22,51 @@ function duration(seconds) {
 
 /** @param {import("../staff.js").Context} context */
 export async function open({ user }) {
-    const nodes = h("tbody"), checks = h("ul", { class: "checks" }), fault = h("div"),
-        sum = h("p", { class: "soft", role: "status" });
+    const nodes = h("tbody"), checks = h("ul", { class: "checks" }), errorSlot = h("div"),
+        summary = h("p", { class: "soft", role: "status" });
 
     /** Returns a button that transfers leadership to a node. @param {any} node */
-    function lead(node) {
+    function makeLeaderButton(node) {
         const button = h("button", { id: `lead-${node.address}` }, "Make leader");
-        button.onclick = () => carryOut(button, fault, async () => {
+        button.onclick = () => runAction(button, errorSlot, async () => {
             const text = h("p", null, "Sales will continue. Requests in progress may be delayed briefly.");
-            if (!await confirmed(`Make ${node.address} the leader?`, "Make leader", { text })) return;
-            await ask("transfer-leader", { address: node.address });
+            if (!await confirmDialog(`Make ${node.address} the leader?`, "Make leader", { text })) return;
+            await runCommand("transfer-leader", { address: node.address });
             await refresh();
         });
         return button;
     }
     /** @param {any} node */
-    function lineOf(node) {
-        const away = !node.reachable, behind = node.behind ?? 0;
-        const does = away ? h("span", { class: "badge cancelled" }, "unreachable")
+    function rowOf(node) {
+        const unreachable = !node.reachable, behind = node.behind ?? 0;
+        const role = unreachable ? h("span", { class: "badge cancelled" }, "unreachable")
             : node.leader ? h("span", { class: "badge leads" }, "Leader") : "Follower";
         const address = h("span", null,
             node.address.split(/(?=[.:])/).flatMap((/** @type {string} */ part) => [h("wbr"), part]));
-        return line(COLUMNS, [address, does, away ? "" : behind === 0 ? "none" : plural(behind, "entry", "entries"),
+        return tableRow(COLUMNS, [address, role, unreachable ? "" : behind === 0 ? "none" : plural(behind, "entry", "entries"),
             node.write_ms === undefined ? "" : `${node.write_ms.toFixed(1)} ms`,
                 node.uptime_s === undefined ? "" : duration(node.uptime_s),
-            node.version, !away && !node.leader && user.access === "admin" && lead(node)], away ? "away" : null);
+            node.version, !unreachable && !node.leader && user.access === "admin" && makeLeaderButton(node)],
+                unreachable ? "away" : null);
     }
     /** @param {any} check */
-    const found = (check) => h("li", { class: check.status }, h("span", { class: "mark" },
-        WORDS[check.status] ?? check.status), h("strong", null, check.check),
+    const checkItem = (check) => h("li", { class: check.status }, h("span", { class: "mark" },
+        STATUS_LABELS[check.status] ?? check.status), h("strong", null, check.check),
         h("span", null, check.text, check.advice && h("small", { class: "below" }, check.advice)));
     async function refresh() {
-        const [list, doctor] = await Promise.all([ask("status", { cluster: true }, { patient: false }),
-            ask("doctor", {}, { patient: false })]);
+        const [list, doctor] = await Promise.all([runCommand("status", { cluster: true }, { retry: false }),
+            runCommand("doctor", {}, { retry: false })]);
         const focused = document.activeElement?.id;
-        fill(nodes, list.map(lineOf));
+        fill(nodes, list.map(rowOf));
         const rank = ["error", "warn", "ok"];
-        fill(checks, [...doctor].sort((a, b) => rank.indexOf(a.status) - rank.indexOf(b.status)).map(found));
+        fill(checks, [...doctor].sort((a, b) => rank.indexOf(a.status) - rank.indexOf(b.status)).map(checkItem));
         const bad = doctor.filter((/** @type {any} */ one) => one.status !== "ok").length;
-        const words = bad === 0 ? "All checks passed." : `${plural(bad, "problem")} found.`;
-        if (sum.textContent !== words) sum.textContent = words;
+        const summaryText = bad === 0 ? "All checks passed." : `${plural(bad, "problem")} found.`;
+        if (summary.textContent !== summaryText) summary.textContent = summaryText;
         if (focused) document.getElementById(focused)?.focus();
     }
-    await refresh().catch((error) => fill(fault, problemBox(error)));
-    return { title: "Cluster", close: repeat(EVERY_MS, refresh), element: h("div", { class: "stack wide-gap" },
-        h("div", null, h("h1", null, "Cluster"), sum), fault,
-        sheet(COLUMNS, nodes), h("section", null, h("h2", null, "Checks"), checks)) };
+    await refresh().catch((error) => fill(errorSlot, errorBox(error)));
+    return { title: "Cluster", close: poll(POLL_MS, refresh), element: h("div", { class: "stack wide-gap" },
+        h("div", null, h("h1", null, "Cluster"), summary), errorSlot,
+        dataTable(COLUMNS, nodes), h("section", null, h("h2", null, "Checks"), checks)) };
 }

@@ -1,13 +1,13 @@
 /* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { askAll, askEvent } from "../data/ask.js";
+import { fetchAll, fetchEvent } from "../data/ask.js";
 import { csv, download } from "../data/csv.js";
-import { clock, countOf, dayAndClock, mailOf, nameOf, placeName, placeNames, placesOf, plural, startOf, STATUS,
+import { timeOfDay, countOf, dateAndTime, emailOf, nameOf, placeName, placeNames, placesOf, plural, startOf, STATUS,
     titleOf } from "../data/words.js";
-import { eventTop } from "../parts/event_bar.js";
-import { addressOf } from "../parts/go.js";
-import { line, sheet } from "../parts/table.js";
+import { eventHeaderWithCounts } from "../parts/event_bar.js";
+import { staffUrl } from "../parts/go.js";
+import { tableRow, dataTable } from "../parts/table.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** One row of the list. `since` is the time of the latest check-in, or 0 if there is none.
@@ -16,15 +16,15 @@ import { line, sheet } from "../parts/table.js";
 
 const SHOWN_MAX = 500; // The most rows shown on screen. Searching and printing cover the whole list.
 
-const names = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
+const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
 /** @type {Record<string, (a: Entry, b: Entry) => number>} */
-const ORDERS = { name: (a, b) => names.compare(a.name, b.name), seat: (a, b) => names.compare(a.seats, b.seats) };
+const COMPARATORS = { name: (a, b) => collator.compare(a.name, b.name), seat: (a, b) => collator.compare(a.seats, b.seats) };
 
 /** Fetches an event's held and booked orders with their check-in status.
  * @param {string} event @returns {Promise<Entry[]>} */
 async function entriesOf(event) {
-    const [orders, admissions] = await Promise.all([askAll("orders", { event, status: "live" }),
-        askAll("admissions", { event })]);
+    const [orders, admissions] = await Promise.all([fetchAll("orders", { event, status: "live" }),
+        fetchAll("admissions", { event })]);
     const inside = new Map(admissions.map((one) => [one.order, one]));
     return orders.map((/** @type {Order} */ order) => {
         const here = placesOf(order, event), one = inside.get(order.order);
@@ -40,9 +40,9 @@ const COLUMNS = [["", "tick"], ["Name"], ["Seats"], ["Tickets", "number wide"], 
     ["Price", "number wide no-print"], ["Order", "id wide"]];
 
 /** @param {Entry} entry @param {string} event */
-function lineOf({ order, name, seats, places, admitted, since }, event) {
-    const inside = admitted === 0 ? "" : `${admitted === places ? "" : `${admitted} of ${places} at `}${clock(since)}`;
-    return line(COLUMNS, ["", h("a", { href: `${addressOf("events", event)}?order=${encodeURIComponent(order.order)}` },
+function rowOf({ order, name, seats, places, admitted, since }, event) {
+    const inside = admitted === 0 ? "" : `${admitted === places ? "" : `${admitted} of ${places} at `}${timeOfDay(since)}`;
+    return tableRow(COLUMNS, ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },
         h("bdi", null, name)),
         seats, places, order.status === "held" ? "held, unpaid" : inside,
             order.price > 0 ? money(order.price, order.currency) : "", order.order], order.status);
@@ -52,14 +52,14 @@ function lineOf({ order, name, seats, places, admitted, since }, event) {
 function save(entries, title, event) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
         ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order"],
-        ...entries.map(({ order, name, places, admitted }) => [name, mailOf(order), order.customer,
+        ...entries.map(({ order, name, places, admitted }) => [name, emailOf(order), order.customer,
             placesOf(order, event).map(placeName).join(" "), places,
             STATUS[order.status] ?? order.status, admitted, order.price, order.currency, order.order])]));
 }
 
 /** @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
-    const [event, entries] = await Promise.all([askEvent(id), entriesOf(id)]);
+    const [event, entries] = await Promise.all([fetchEvent(id), entriesOf(id)]);
     const title = titleOf(event), body = h("tbody"), count = h("p", { role: "status", class: "soft" });
     const filter = h("input", { type: "search", id: "filter", placeholder: "Name, seat or order",
         "aria-label": "Filter orders", oninput: draw });
@@ -70,27 +70,27 @@ export async function open({ params: [id] }) {
     function draw() {
         const wanted = filter.value.trim().toLocaleLowerCase();
         const found = entries.filter(({ order, name, labels }) => !wanted
-            || [name, mailOf(order), order.customer, order.order].join("\n")
-            .toLocaleLowerCase().includes(wanted) || labels.includes(wanted)).sort(ORDERS[sort.value]);
+            || [name, emailOf(order), order.customer, order.order].join("\n")
+            .toLocaleLowerCase().includes(wanted) || labels.includes(wanted)).sort(COMPARATORS[sort.value]);
         const places = found.reduce((sum, entry) => sum + entry.places, 0),
             admitted = found.reduce((sum, entry) => sum + entry.admitted, 0);
         count.textContent = `${plural(found.length, "order")}, ${plural(places, "ticket")}, ${admitted} checked in`
             + (found.length > SHOWN_MAX && !all ? `; the first ${SHOWN_MAX} are shown` : "");
-        fill(body, (all ? found : found.slice(0, SHOWN_MAX)).map((entry) => lineOf(entry, id)));
+        fill(body, (all ? found : found.slice(0, SHOWN_MAX)).map((entry) => rowOf(entry, id)));
     }
-    const whole = () => {
+    const showAllRows = () => {
         all = true;
         draw();
     };
-    window.addEventListener("beforeprint", whole);
+    window.addEventListener("beforeprint", showAllRows);
     draw();
-    const table = sheet(COLUMNS, body, h("caption", { class: "print-only" }, title, ", ",
-        dayAndClock(startOf(event))));
+    const table = dataTable(COLUMNS, body, h("caption", { class: "print-only" }, title, ", ",
+        dateAndTime(startOf(event))));
     table.classList.add("list");
-    return { wide: true, title: `${title}: orders`, element: h("div", { class: "stack" }, eventTop(event, "list"),
+    return { wide: true, title: `${title}: orders`, element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "list"),
         h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),
             h("button", { onclick: () => window.print() }, "Print list"),
-            h("a", { class: "button", href: `${addressOf("tickets")}?event=${encodeURIComponent(id)}` }, "Print tickets"),
+            h("a", { class: "button", href: `${staffUrl("tickets")}?event=${encodeURIComponent(id)}` }, "Print tickets"),
             h("button", { onclick: () => save(entries, title, id) }, "Download CSV")), count, table),
-    close: () => window.removeEventListener("beforeprint", whole) };
+    close: () => window.removeEventListener("beforeprint", showAllRows) };
 }

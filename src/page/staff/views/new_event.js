@@ -2,15 +2,15 @@
  * interpreted the plan before anything is saved. */
 import { fill, h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
-import { ask, askAll, tryOut } from "../data/ask.js";
-import { askLayout, layoutOf } from "../data/layout.js";
+import { runCommand, fetchAll, dryRun } from "../data/ask.js";
+import { fetchLayout, layoutOf } from "../data/layout.js";
 import { localStart, plural } from "../data/words.js";
-import { addressOf, go } from "../parts/go.js";
-import { carryOut, problemBox } from "../parts/problem.js";
+import { staffUrl, navigate } from "../parts/go.js";
+import { runAction, errorBox } from "../parts/problem.js";
 
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 
-const READ_AFTER_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
+const PREVIEW_DELAY_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
 /** The limit for workbooks is lower, because base64 encoding makes them a third larger. */
 const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
 const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
@@ -22,7 +22,7 @@ const idOf = (title) => title.toLocaleLowerCase().normalize("NFKD").replace(/[^\
 
 /** Reads a text file in any encoding that spreadsheets commonly export: UTF-16, UTF-8 or Windows-1252.
  * @param {File} file */
-async function textOf(file) {
+async function readText(file) {
     const bytes = new Uint8Array(await file.arrayBuffer());
     const utf16 = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff
         ? "utf-16be" : null;
@@ -61,10 +61,10 @@ function preview() {
         map = null;
     };
     return { element, clear,
-        /** @param {...import("../../shared/dom.js").Child} words */
-        showMessage(...words) {
+        /** @param {...import("../../shared/dom.js").Child} content */
+        showMessage(...content) {
             clear();
-            fill(element, words);
+            fill(element, content);
         },
         /** @param {Layout} layout @param {string[]} [notes] */
         show(layout, notes = []) {
@@ -138,13 +138,13 @@ class PlanPicker {
         }
         try {
             /** @type {{ plan?: any, notes?: string[] }} */
-            const parsed = chart ? {} : await tryOut("add-chart", { id: `preview-${Date.now()}`, plan: this.source(),
+            const parsed = chart ? {} : await dryRun("add-chart", { id: `preview-${Date.now()}`, plan: this.source(),
                 full: true, ...this.importOptions() });
-            const layout = chart ? await askLayout(chart) : layoutOf(parsed.plan);
+            const layout = chart ? await fetchLayout(chart) : layoutOf(parsed.plan);
             if (request === this.#latestRequest) this.#pane.show(layout, parsed.notes);
         } catch (error) {
             if (request !== this.#latestRequest) return;
-            this.#pane.showMessage(problemBox(error));
+            this.#pane.showMessage(errorBox(error));
             this.#optionFields.open = true;
         }
     }
@@ -152,7 +152,7 @@ class PlanPicker {
     /** Updates the preview once the user has stopped typing. */
     #schedulePreview() {
         clearTimeout(this.#timer);
-        this.#timer = setTimeout(() => this.updatePreview(), READ_AFTER_MS);
+        this.#timer = setTimeout(() => this.updatePreview(), PREVIEW_DELAY_MS);
     }
 
     /** Reads the uploaded file and previews it. A text file is copied into the text field, where it can be edited. */
@@ -166,7 +166,7 @@ class PlanPicker {
             return;
         }
         this.#workbook = binary ? await dataUrlOf(file) : "";
-        this.#text.value = binary ? "" : await textOf(file);
+        this.#text.value = binary ? "" : await readText(file);
         this.#hall.value = this.#sheet.value = this.#columns.value = "";
         await this.updatePreview();
     }
@@ -174,7 +174,7 @@ class PlanPicker {
 
 /** Returns an event ID that is based on a title and is not in use yet. @param {string} title @returns {Promise<string>} */
 async function unusedEventId(title) {
-    const used = new Set((await askAll("events")).map((/** @type {any} */ one) => one.event));
+    const used = new Set((await fetchAll("events")).map((/** @type {any} */ one) => one.event));
     const base = idOf(title) || "event";
     for (let n = 1; ; n++) {
         const id = n === 1 ? base : `${base}-${n}`;
@@ -190,17 +190,17 @@ function eventForm(plan, hasPolicy) {
     const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
         title: "A three-letter currency code, such as EUR" });
     const ruleset = h("input", { id: "ruleset", autocomplete: "off" });
-    const button = h("button", { class: "primary large" }, "Create event"), fault = h("div");
+    const button = h("button", { class: "primary large" }, "Create event"), errorSlot = h("div");
 
     /** @param {SubmitEvent} submitted */
     function submit(submitted) {
         submitted.preventDefault();
-        void carryOut(button, fault, async () => {
-            const { event } = await ask("add-event", { id: await unusedEventId(title.value), chart: plan.source(),
+        void runAction(button, errorSlot, async () => {
+            const { event } = await runCommand("add-event", { id: await unusedEventId(title.value), chart: plan.source(),
                 ...plan.importOptions(), rules: ruleset.value.trim() || undefined,
                 currency: currency.value.toUpperCase() || undefined,
                 attributes: { title: title.value.trim(), ...localStart(start.value) } });
-            go(addressOf("events", event));
+            navigate(staffUrl("events", event));
         });
     }
 
@@ -209,11 +209,11 @@ function eventForm(plan, hasPolicy) {
             h("label", { class: "short" }, "Currency", currency)),
         plan.elements,
         hasPolicy && h("details", null, h("summary", null, "Event-specific rules"), h("label", null, "Ruleset name", ruleset)),
-        fault, button);
+        errorSlot, button);
 }
 
 export async function open() {
-    const [charts, policies] = await Promise.all([askAll("charts"), ask("policies").catch(() => [])]);
+    const [charts, policies] = await Promise.all([fetchAll("charts"), runCommand("policies").catch(() => [])]);
     const pane = preview(), plan = new PlanPicker(charts, pane);
     await plan.updatePreview();
     return { title: "New event", close: pane.clear, element: h("div", { class: "stack" }, h("h1", null, "New event"),

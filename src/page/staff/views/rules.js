@@ -1,11 +1,11 @@
 /* The policy editor. Admins can edit and check the policy, rehearse it against past requests, deploy it and roll it back. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
-import { ask, askAll } from "../data/ask.js";
-import { soon } from "../data/words.js";
+import { runCommand, fetchAll } from "../data/ask.js";
+import { shortTime } from "../data/words.js";
 import { createEditor } from "../parts/editor.js";
-import { carryOut, confirmed, problemBox } from "../parts/problem.js";
-import { readyRules, withRule } from "../parts/ready_rules.js";
+import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
+import { commonRules, withRule } from "../parts/ready_rules.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
 
 /** @typedef {{ version: number, name?: string, author: string, time: number, active: boolean, restored?: number }} Version */
@@ -16,13 +16,13 @@ const MAIN = "policy.lua", DAY_MS = 86400000;
  * default commands are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
-    const { files } = await ask("policies", { version });
+    const { files } = await runCommand("policies", { version });
     return version === 0 ? { [MAIN]: files[MAIN] } : files;
 }
 
 /** Returns the file and line that an error message refers to, or null if it names none.
  * @param {unknown} error */
-function placeOf(error) {
+function errorLocation(error) {
     const found = error instanceof Problem ? /([\w/-]+\.lua):(\d+):/.exec(error.detail) : null;
     return found && { file: found[1], line: Number(found[2]) };
 }
@@ -69,16 +69,16 @@ class PolicyWorkspace {
      * @param {string} label @param {Record<string, string>} attributes @param {() => Promise<void>} action */
     actionButton(label, attributes, action) {
         const button = h("button", attributes, label);
-        button.onclick = () => carryOut(button, this.result, async () => {
+        button.onclick = () => runAction(button, this.result, async () => {
             this.editor.mark(0);
             try {
                 await action();
             } catch (error) {
-                const at = placeOf(error);
+                const at = errorLocation(error);
                 if (!at || this.#files[at.file] === undefined) throw error;
                 this.#showFile(at.file);
                 this.editor.mark(at.line);
-                fill(this.result, problemBox(error,
+                fill(this.result, errorBox(error,
                     h("button", { onclick: () => this.editor.jump(at.line) }, `Go to line ${at.line}`)));
             }
         });
@@ -87,7 +87,7 @@ class PolicyWorkspace {
 
     async #loadHistory() {
         /** @type {Version[]} */
-        const versions = await ask("policies");
+        const versions = await runCommand("policies");
         this.#version = versions[0]?.version ?? 0;
         fill(this.history, versions.map((version) => this.#historyItem(version)),
             h("li", { class: this.#version === 0 ? "active" : null }, h("strong", null, "default"),
@@ -99,7 +99,7 @@ class PolicyWorkspace {
     #historyItem({ version, name, author, time, active, restored }) {
         const label = (name || "unnamed") + (restored === undefined ? "" : " (restored)");
         return h("li", { class: active ? "active" : null }, h("strong", null, `${version}  `, h("bdi", null, label)),
-            h("span", { class: "soft small" }, soon(time), author && [" by ", h("bdi", null, author)], active && ", active"),
+            h("span", { class: "soft small" }, shortTime(time), author && [" by ", h("bdi", null, author)], active && ", active"),
             !active && this.#rollbackButton(version));
     }
 
@@ -108,9 +108,9 @@ class PolicyWorkspace {
     #rollbackButton(version) {
         const name = version === 0 ? "the default" : `version ${version}`;
         return this.actionButton("Roll back", { "aria-label": `Roll back to ${name}` }, async () => {
-            if (!await confirmed(`Roll back to ${version === 0 ? "the default rules" : name}?`, "Roll back",
+            if (!await confirmDialog(`Roll back to ${version === 0 ? "the default rules" : name}?`, "Roll back",
                 { text: "The change takes effect immediately on all nodes." })) return;
-            const deployed = await ask("rollback-policy", { version, expect: this.#version });
+            const deployed = await runCommand("rollback-policy", { version, expect: this.#version });
             await this.#loadHistory();
             await this.#openVersion(deployed.version);
             fill(this.result, statusNote(`Version ${deployed.version} is active. It is a copy of ${name}.`));
@@ -119,7 +119,7 @@ class PolicyWorkspace {
 
     /** Runs a subcommand of `policy` on the files in the editor. @param {string} verb @param {object} [options] */
     #runPolicyCommand(verb, options) {
-        return ask("policy", { verb, words: [JSON.stringify(this.#files)], ...options });
+        return runCommand("policy", { verb, words: [JSON.stringify(this.#files)], ...options });
     }
 
     /** Checks the edited policy without deploying it. */
@@ -135,7 +135,7 @@ class PolicyWorkspace {
         fill(this.result, h("p", { class: "soft", role: "status" }, "Replaying past requests. Sales are not affected…"));
         const midnight = new Date().setHours(0, 0, 0, 0);
         const range = period === "last" ? { last: 1000 } : { since: String(period === "day" ? midnight : midnight - 6 * DAY_MS) };
-        const [report, events] = await Promise.all([this.#runPolicyCommand("rehearse", range), askAll("events")]);
+        const [report, events] = await Promise.all([this.#runPolicyCommand("rehearse", range), fetchAll("events")]);
         const currencies = new Set(events.map((/** @type {any} */ event) => event.currency));
         fill(this.result, rehearsalReport(report, currencies.size === 1 ? [...currencies][0] : null));
     }
@@ -145,9 +145,9 @@ class PolicyWorkspace {
         await this.#runPolicyCommand("check");
         const text = h("div", { class: "stack" },
             h("p", null, "The rules will apply to all new requests. Existing bookings are not affected."),
-            difference(await this.#runPolicyCommand("diff")));
-        if (!await confirmed("Deploy these rules?", "Deploy", { text })) return;
-        const deployed = await ask("deploy-policy", { source: JSON.stringify(this.#files), expect: this.#version });
+            renderDiff(await this.#runPolicyCommand("diff")));
+        if (!await confirmDialog("Deploy these rules?", "Deploy", { text })) return;
+        const deployed = await runCommand("deploy-policy", { source: JSON.stringify(this.#files), expect: this.#version });
         await this.#loadHistory();
         fill(this.result, statusNote(deployed.already ? "These rules are already active."
             : `Version ${deployed.version} is active on all nodes.`));
@@ -182,15 +182,15 @@ export async function open() {
     return { title: "Rules", element: h("div", { class: "stack" }, h("h1", null, "Rules"),
         h("p", { class: "soft" }, "Rules control who can book which seats, how long holds last, and what tickets cost."),
         h("div", { class: "rules-desk" },
-            h("div", { class: "stack" }, readyRules((rule) => workspace.addRule(rule)), workspace.tabs,
+            h("div", { class: "stack" }, commonRules((rule) => workspace.addRule(rule)), workspace.tabs,
                 workspace.editor.element, toolbar(workspace), workspace.result),
             h("aside", { "aria-label": "Versions" }, h("h2", null, "Versions"), workspace.history))) };
 }
 
 /** Renders the output of `policy diff`, with added and removed lines highlighted. @param {string} text */
-function difference(text) {
+function renderDiff(text) {
     return h("pre", { class: "difference", tabindex: 0 }, text.split("\n").map((line) => {
-        const look = /^[+-]{3} /.test(line) ? "file" : line.startsWith("+") ? "added" : line.startsWith("-") ? "gone" : null;
-        return h("span", { class: look }, `${line}\n`);
+        const className = /^[+-]{3} /.test(line) ? "file" : line.startsWith("+") ? "added" : line.startsWith("-") ? "gone" : null;
+        return h("span", { class: className }, `${line}\n`);
     }));
 }

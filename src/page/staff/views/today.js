@@ -2,21 +2,21 @@
 import { readAll } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { askAll } from "../data/ask.js";
-import { clock, day, dayAndClock, isToday, startOf, titleOf } from "../data/words.js";
-import { countsLine, fullness, totals } from "../parts/event_bar.js";
-import { addressOf, repeat } from "../parts/go.js";
+import { fetchAll } from "../data/ask.js";
+import { timeOfDay, day, dateAndTime, isToday, startOf, titleOf } from "../data/words.js";
+import { countsLine, occupancyBar, totals } from "../parts/event_bar.js";
+import { staffUrl, poll } from "../parts/go.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
-const EVERY_MS = 2000, TAKINGS_EVERY = 8, TAKINGS_SEATS_MAX = 3000;
+const POLL_MS = 2000, POLLS_PER_REVENUE_UPDATE = 8, REVENUE_SEATS_MAX = 3000;
 
 /** Returns the formatted revenue from an event's bookings. Returns null if it is zero, or if there are too many bookings to
  * fetch.
  * @param {Event} event */
-async function takingsOf(event) {
-    if (totals(event).sold > TAKINGS_SEATS_MAX) return null;
-    const orders = await askAll("orders", { event: event.event, status: "booked" });
+async function revenueOf(event) {
+    if (totals(event).sold > REVENUE_SEATS_MAX) return null;
+    const orders = await fetchAll("orders", { event: event.event, status: "booked" });
     let sum = 0;
     for (const order of orders) {
         const others = order.seats.some((/** @type {any} */ place) => place.event !== event.event);
@@ -29,11 +29,11 @@ async function takingsOf(event) {
 /** Creates the list item for an event. Today's events use the large layout.
  * @param {Event} event @param {boolean} large */
 function card(event, large) {
-    const bar = fullness(event), counts = countsLine(event), start = startOf(event);
-    const takings = h("span", { class: "takings" });
+    const bar = occupancyBar(event), counts = countsLine(event), start = startOf(event);
+    const revenue = h("span", { class: "takings" });
     const when = h("span", { class: "when" }, start && !large && h("span", { class: "day" }, day(start)),
-        start ? clock(start) : "no date");
-    const name = h("a", { class: "name", href: addressOf("events", event.event) }, h("bdi", null, titleOf(event)));
+        start ? timeOfDay(start) : "no date");
+    const name = h("a", { class: "name", href: staffUrl("events", event.event) }, h("bdi", null, titleOf(event)));
     const note = h("span", { class: "state" });
     /** @param {Event} now */
     function update(now) {
@@ -42,12 +42,12 @@ function card(event, large) {
         note.textContent = now.status !== "open" ? "closed" : totals(now).free === 0 ? "sold out" : "";
     }
     update(event);
-    return { update, takings, element: h("li", { class: large ? "show large" : "show" }, when,
-        h("span", { class: "what" }, name, note, takings), bar.element, counts.element) };
+    return { update, revenue, element: h("li", { class: large ? "show large" : "show" }, when,
+        h("span", { class: "what" }, name, note, revenue), bar.element, counts.element) };
 }
 
 /** Splits events into today's, upcoming and past events. @param {Event[]} events */
-function sort(events) {
+function groupByDate(events) {
     const now = Date.now();
     const at = (/** @type {Event} */ event) => startOf(event)?.getTime() ?? Infinity;
     const sorted = [...events].sort((a, b) => at(a) - at(b));
@@ -60,24 +60,24 @@ export async function open() {
     /** @type {Map<string, ReturnType<typeof card>>} */
     const cards = new Map();
     const body = h("div", { class: "stack wide-gap" });
-    let shape = "", turn = 0;
+    let drawnEvents = "", polls = 0;
 
     /** @param {string} title @param {Event[]} events @param {boolean} [large] */
     function part(title, events, large = false) {
         if (events.length === 0) return null;
         const list = h("ul", { class: large ? "shows today" : "shows" }, events.map((event) => {
-            const made = card(event, large);
-            cards.set(event.event, made);
-            return made.element;
+            const item = card(event, large);
+            cards.set(event.event, item);
+            return item.element;
         }));
         return h("section", null, h("h2", null, title), list);
     }
     /** @param {Event[]} events */
     function draw(events) {
-        const { today, next, past } = sort(events);
+        const { today, next, past } = groupByDate(events);
         cards.clear();
         const nothing = h("div", { class: "card empty" }, h("p", null, "There are no events today."),
-            events.length === 0 && h("p", null, h("a", { class: "button primary", href: addressOf("new") },
+            events.length === 0 && h("p", null, h("a", { class: "button primary", href: staffUrl("new") },
                 "Create your first event")));
         const before = past.length > 0 && h("details", { open: today.length + next.length === 0 },
             h("summary", null, `Past events (${past.length})`),
@@ -89,20 +89,20 @@ export async function open() {
     async function refresh() {
         /** @type {Event[]} */
         const events = await readAll("/v1/events");
-        const now = events.map((event) => `${event.event} ${dayAndClock(startOf(event))} ${titleOf(event)}`).join("\n")
+        const now = events.map((event) => `${event.event} ${dateAndTime(startOf(event))} ${titleOf(event)}`).join("\n")
             + day(Date.now());
-        if (now !== shape) draw(events);
-        shape = now;
+        if (now !== drawnEvents) draw(events);
+        drawnEvents = now;
         for (const event of events) cards.get(event.event)?.update(event);
-        if (turn++ % TAKINGS_EVERY === 0) {
+        if (polls++ % POLLS_PER_REVENUE_UPDATE === 0) {
             for (const event of events.filter((one) => isToday(one))) {
-                takingsOf(event).then((sum) => {
-                    const place = cards.get(event.event)?.takings;
+                revenueOf(event).then((sum) => {
+                    const place = cards.get(event.event)?.revenue;
                     if (place) place.textContent = sum ?? "";
                 }, () => {});
             }
         }
     }
     await refresh();
-    return { title: "Events", element: body, close: repeat(EVERY_MS, refresh) };
+    return { title: "Events", element: body, close: poll(POLL_MS, refresh) };
 }
