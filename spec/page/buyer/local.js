@@ -39,7 +39,7 @@ exports.currencies = async ({ buyer, open, command }) => {
 exports.times = async ({ buyer, open, command }) => {
     const forms = [
         { start: "2031-07-01 20:00", zone: "America/New_York" },
-        { start: "2031-07-01 20:00" }, // in the venue's zone
+        { start: "2031-07-01 19:00" }, // A start without a zone is read as UTC and shown in the venue's zone.
         { start: "2031-07-01T20:00[Asia/Kolkata]" },
         { start: "2031-07-01t20:00:00,5+01" },
         { start: "2031-07-01 21:00+0200" },
