@@ -1,8 +1,8 @@
---- Buyers on the page, in a real browser, at a theatre of three nodes.
+--- Tests the shop in a real browser against a three-node cluster.
 local play = require "spec.page.support.play"
 local theatre = require "spec.page.support.theatre"
 
-describe("the page of buyers", function()
+describe("the shop", function()
     local c
     setup(function()
         c = theatre.open()
@@ -10,23 +10,23 @@ describe("the page of buyers", function()
     end)
     teardown(function() c:close() end)
 
-    it("leads from the list of events to a ticket, which a reload and another device show", function()
+    it("books a ticket that survives a reload and opens on another device", function()
         print(play(c, "buyer/buying", "purchase"))
     end)
-    it("sells by keyboard and ear alone: by a form for parties, and on the map", function()
+    it("can be used with only a keyboard and a screen reader", function()
         print(play(c, "buyer/ear", "party"))
         print(play(c, "buyer/ear", "map"))
     end)
-    it("sells a seat that two want to one, and offers the other what is beside it", function()
+    it("sells a contested seat to one buyer and offers the other a nearby seat", function()
         play(c, "buyer/buying", "rivals")
     end)
-    it("puts a buyer into line when all is sold, and holds what comes back", function()
+    it("holds cancelled seats for a buyer on the waiting list", function()
         play(c, "buyer/buying", "waiting")
     end)
-    it("goes on for who is quicker than the node", function() play(c, "buyer/mishaps", "hurry") end)
-    it("books nobody at a price that they have not seen", function() play(c, "buyer/mishaps", "dearer") end)
-    it("takes the buyer's hold along to another node", function() play(c, "buyer/mishaps", "elsewhere") end)
-    it("goes on with a hold and its countdown when the leader dies", function()
+    it("waits for a pending hold before checkout", function() play(c, "buyer/mishaps", "hurry") end)
+    it("never books at a price the buyer has not seen", function() play(c, "buyer/mishaps", "dearer") end)
+    it("keeps the buyer's hold on another node", function() play(c, "buyer/mishaps", "elsewhere") end)
+    it("keeps the hold and its countdown when the leader is killed", function()
         play(c, "buyer/buying", "failover")
         for i = 1, 3 do
             if not c:running(i) then c:start(i) end

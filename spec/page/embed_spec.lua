@@ -1,4 +1,4 @@
---- The shop embedded in a theatre's own site, with payment at a third site.
+--- Tests the shop embedded in a venue's own site, with payment on a third site.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local nginx = require "spec.page.support.nginx"
@@ -6,7 +6,7 @@ local play = require "spec.page.support.play"
 local process = require "spec.support.process"
 local theatre = require "spec.page.support.theatre"
 
-describe("the shop in a frame of another site", function()
+describe("the embedded shop", function()
     local c, payments, proxy, env
     setup(function()
         local port = cluster.free_port(2)
@@ -35,7 +35,7 @@ describe("the shop in a frame of another site", function()
         c:close()
     end)
 
-    it("holds seats, notifies the site, and still knows the buyer after the payment", function()
+    it("holds seats, notifies the site, and recognizes the buyer after payment", function()
         play(c, "buyer/elsewhere", "embed", { env = env })
     end)
 end)

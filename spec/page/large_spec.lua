@@ -1,9 +1,9 @@
---- The page at a house of 20,000 seats; what it measures is printed.
+--- Tests the shop with a venue of 20,000 seats and prints the timings.
 local json = require "cjson"
 local play = require "spec.page.support.play"
 local theatre = require "spec.page.support.theatre"
 
-describe("the page at a large house", function()
+describe("the shop of a large venue", function()
     local c
     setup(function()
         c = theatre.open { n = 1 }
@@ -18,11 +18,11 @@ describe("the page at a large house", function()
     end)
     teardown(function() c:close() end)
 
-    it("draws a part of it, and follows 500 changes a second", function()
+    it("keeps the number of SVG elements low and follows 500 changes a second", function()
         print(play(c, "buyer/large", "measure", { seconds = 600 }))
     end)
 
-    it("offers tonight's event behind a thousand that are over", function()
+    it("lists an upcoming event that comes after 1,000 past events", function()
         c:must(1, "add-chart", "small", "A 1-4")
         for i = 1, 1000 do theatre.show(c, "old" .. i, "Matinee", "2020-01-01T15:00:00Z", "small") end
         theatre.show(c, "new", "Premiere", "2030-03-01T20:00:00Z", "small")

@@ -1,4 +1,4 @@
---- The pages show the right amount in every currency, and the right time in every zone.
+--- Tests that the pages show the right amount in every currency and the right time in every time zone.
 local cluster = require "spec.support.cluster"
 local play = require "spec.page.support.play"
 local theatre = require "spec.page.support.theatre"
@@ -11,7 +11,7 @@ describe("the pages", function()
         zones = cluster.directory()
         assert(os.execute(("cp -r '%s'/. '%s'"):format(tzdata.SYSTEM, zones)))
         tzdata.put(zones, "Test/Unknown_To_Browsers", tzdata.file "<+0317>-3:17")
-        uv.os_setenv("TZDIR", zones) -- The node inherits it.
+        uv.os_setenv("TZDIR", zones) -- The node inherits this variable.
         c = theatre.open { n = 1,
             policy = 'return policy { price = require("usher.rules").price_zones { default = 450000 } }' }
     end)

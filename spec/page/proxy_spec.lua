@@ -1,4 +1,4 @@
---- The shop and the box office in a real browser, behind a real nginx, under a sub-path.
+--- Tests the shop and the box office in a real browser, served by nginx under a sub-path.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local files = require "spec.support.files"
@@ -9,7 +9,7 @@ local process = require "spec.support.process"
 local shim = require "spec.support.shim"
 local theatre = require "spec.page.support.theatre"
 
-describe("behind nginx", function()
+describe("the shop behind nginx", function()
     local c, proxy, port, env
 
     local function open(n, url, keys)
@@ -37,7 +37,7 @@ describe("behind nginx", function()
         shim.close(c)
     end)
 
-    it("with a bare proxy_pass, the map stays live through a partition and a crash, and a buyer books", function()
+    it("stays live and books through a partition and a crash with a plain proxy_pass", function()
         local url = ("http://theatre.test:%d/tickets"):format(port)
         open(3, url, ('url = %q, proxies = { "127.0.0.0/8" }'):format(url))
         proxy = nginx.start(c.dir, port, ([[upstream usher { %s }
@@ -49,7 +49,7 @@ describe("behind nginx", function()
         play(c, "buyer/proxied", "survives", { env = env, seconds = 240 })
     end)
 
-    it("with the shipped configuration, the same works over HTTPS, and only the shop is public", function()
+    it("works over HTTPS with the shipped configuration, which exposes only the shop", function()
         local url = ("https://tickets.test:%d/tickets"):format(port)
         open(3, url, ('url = %q, proxies = { "127.0.0.0/8" }'):format(url))
         local certificate, key = nginx.certificate(c.dir)
@@ -82,7 +82,7 @@ describe("behind nginx", function()
         play(c, "buyer/proxied", "survives", { env = env, seconds = 240 })
     end)
 
-    it("that buffers streams and hides its sub-path, the map still follows", function()
+    it("keeps the map up to date when the proxy buffers streams and strips the sub-path", function()
         open(1, ("http://localhost:%d/box/office"):format(port))
         proxy = nginx.start(c.dir, port, ([[server { listen 127.0.0.1:%d; location /box/office/ {
             proxy_pass http://127.0.0.1:%d/; proxy_ignore_headers X-Accel-Buffering; } }]]):format(port, c.web))

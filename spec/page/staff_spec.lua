@@ -1,4 +1,4 @@
---- The box office in a real browser, on three nodes; what takes longer is in staff_views_spec.lua.
+--- Tests the main box office tasks in a real browser against three nodes. Slower tests are in staff_views_spec.lua.
 local play = require "spec.page.support.play"
 local theatre = require "spec.page.support.theatre"
 
@@ -8,10 +8,10 @@ return policy { name = "playhouse", hold_ttl = "10m", price = rules.price_zones 
 ]]
 
 local SCENES = {
-    { "counter", "sells", "sells by keyboard, moves, swaps and cancels, and other windows follow" },
-    { "door", "once", "lets each ticket in once, at two doors through different nodes" },
-    { "plans", "file", "makes an event of a spreadsheet, and shows the house before" },
-    { "rules", "deploys", "takes a rule of three lines: typed, rehearsed, deployed, and taken back" },
+    { "counter", "sells", "sells by keyboard, then moves, swaps and cancels, and updates other windows" },
+    { "door", "once", "admits each ticket only once when two doors use different nodes" },
+    { "plans", "file", "previews a spreadsheet's seating plan and creates an event from it" },
+    { "rules", "deploys", "rehearses, deploys and rolls back a three-line policy" },
 }
 
 describe("the box office", function()

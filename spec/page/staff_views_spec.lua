@@ -1,4 +1,4 @@
---- All that staff do in the box office, and its looks, in a real browser.
+--- Tests the remaining box office tasks, and the accessibility of every view, in a real browser.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local uv = require "luv"
@@ -11,18 +11,18 @@ return policy { name = "playhouse", hold_ttl = "10m", price = rules.price_zones 
 ]]
 
 local SCENES = {
-    { "counter", "blocks", "blocks and unblocks, and tells of a seat that somebody was quicker for" },
-    { "door", "scans", "reads what a hand scanner types, and says why somebody stays outside" },
-    { "door", "finds", "finds an order by name, e-mail, customer, seat, id and code" },
-    { "papers", "names", "keeps names text: on the page, on tickets and for spreadsheets" },
-    { "papers", "list", "prints the door list" },
-    { "plans", "json", "makes an event of a plan as JSON, and of a house that is there" },
-    { "rules", "ready", "puts ready rules into the policy" },
-    { "cluster", "leads", "moves the leader" },
-    { "looks", "everywhere", "has no view that axe-core finds fault with, in light and in dark" },
+    { "counter", "blocks", "block and unblock seats, and report a selected seat that was sold elsewhere" },
+    { "door", "scans", "accept input from a handheld scanner and explain rejected tickets" },
+    { "door", "finds", "find an order by name, email address, customer, seat, ID and QR code" },
+    { "papers", "names", "keep names as plain text on the page, on tickets and in CSV files" },
+    { "papers", "list", "print the door list" },
+    { "plans", "json", "preview a JSON plan and create an event from an existing chart" },
+    { "rules", "ready", "add common rules to the policy" },
+    { "cluster", "leads", "transfer leadership" },
+    { "looks", "everywhere", "pass axe-core in light and dark mode" },
 }
 
-describe("every view of the box office", function()
+describe("the box office views", function()
     local c
     setup(function()
         c = theatre.open { policy = POLICY }
@@ -34,7 +34,7 @@ describe("every view of the box office", function()
         it(scene[3], function() play(c, "staff/" .. scene[1], scene[2], { seconds = 300 }) end)
     end
 
-    it("asks who is there where the profile has users, and takes a key as well", function()
+    it("require a password or an API key if the profile has users", function()
         local locked = theatre.open { n = 1, policy = POLICY, profile = [[secret = "only a test", users = {
             mara = { password = "open sesame", access = "admin" },
             eve = { password = "no staff", access = "client" } }]] }
@@ -42,12 +42,12 @@ describe("every view of the box office", function()
         play(locked, "staff/cluster", "logs_in", { seconds = 300 })
     end)
 
-    it("leads from a fresh demo to a rule of three lines, rehearsed and deployed", function()
+    it("rehearse and deploy a three-line policy on a fresh demo", function()
         local dir, port, web = cluster.directory(), cluster.free_port(3), cluster.free_port(3)
         cluster.write(dir .. "/config.lua", ([[return { default = {
             nodes = { "localhost:%d", "localhost:%d", "localhost:%d" }, data = %q,
             web = { listen = "localhost:%d", files = "src/page" } } }]]):format(port, port + 1, port + 2, dir, web))
-        -- The demo lives as long as somebody may still type into its console.
+        -- The demo exits when its standard input closes, so a FIFO keeps that open.
         os.execute(("mkfifo %s/keyboard"):format(dir))
         local keyboard = assert(uv.fs_open(dir .. "/keyboard", "r+", 0))
         local demo = process.start({ cluster.usher, "demo", "--file", dir .. "/config.lua" },

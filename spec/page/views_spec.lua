@@ -1,11 +1,11 @@
---- Every view of buyers, looked at by axe-core and with texts that are markup.
+--- Tests every view of the shop with axe-core, and with text that looks like HTML.
 local play = require "spec.page.support.play"
 local theatre = require "spec.page.support.theatre"
 
--- The same as in buyer/views.js.
+-- This must match HOSTILE in buyer/views.js.
 local HOSTILE = '<script>alert(1)</script>"><img src=x onerror=alert(2)> \u{202E}שלום مرحبا\u{202C} ' .. ("🎭"):rep(200)
 
-describe("a view of the page", function()
+describe("every view of the shop", function()
     local c
     setup(function()
         c = theatre.open { n = 1 }
@@ -14,10 +14,10 @@ describe("a view of the page", function()
     end)
     teardown(function() c:close() end)
 
-    it("has no finding of axe-core, light on a desk and dark on a phone", function()
+    it("passes axe-core in light mode on a desktop and in dark mode on a phone", function()
         print(play(c, "buyer/views", "axe", { seconds = 400 }))
     end)
-    it("shows whatever a theatre or a buyer writes as text", function()
+    it("shows input from venues and buyers as plain text", function()
         play(c, "buyer/views", "text", { seconds = 400 })
     end)
 end)

@@ -1,8 +1,8 @@
-/* Buying with the mouse, alone and against others. */
+/* Browser scenes in which buyers book with the mouse, alone and in competition with each other. */
 "use strict";
 const assert = require("node:assert");
 
-/** Clicks the pointer makes in a scene, for comparison with key presses (ear.js).
+/** Counts the mouse clicks on a page, for comparison with the key presses in ear.js. Returns a function that reads the count.
  * @param {import("playwright-core").Page} page */
 async function countClicks(page) {
     let clicks = 0;
@@ -13,7 +13,8 @@ async function countClicks(page) {
     return () => clicks;
 }
 
-/** Name, address, consent, and the button that books. @param {import("playwright-core").Page} page @param {string} name */
+/** Fills in the checkout form, submits it and waits for the confirmation.
+ * @param {import("playwright-core").Page} page @param {string} name */
 async function checkOut(page, name) {
     await page.getByRole("textbox", { name: "Name" }).fill(name);
     await page.getByRole("textbox", { name: "Email" }).fill("ann@example.com");
@@ -23,7 +24,7 @@ async function checkOut(page, name) {
 }
 exports.checkOut = checkOut;
 
-/** Keeps the page's requests to an address back, until what it returns is called.
+/** Delays the page's requests to a URL until the returned function is called.
  * @param {import("playwright-core").Page} page @param {string} address */
 async function delay(page, address) {
     let release;
@@ -33,7 +34,7 @@ async function delay(page, address) {
 }
 exports.delay = delay;
 
-/** From the list of events to the ticket; it stays after a reload, and the buyer's link shows it elsewhere. */
+/** Books from the event list to the ticket. The ticket must survive a reload and open on another device with the private link. */
 exports.purchase = async ({ buyer, open, shown, command }) => {
     const page = await buyer(), clicks = await countClicks(page);
     await open(page, "/");
@@ -42,7 +43,7 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, available" }).click();
     await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, selected" }).waitFor();
     await page.getByLabel("Ticket type for Row E, seat 9").selectOption({ label: "Student €24.50" });
-    await page.getByRole("definition").filter({ hasText: "€76.50" }).waitFor(); // with two booking fees
+    await page.getByRole("definition").filter({ hasText: "€76.50" }).waitFor(); // The total includes two booking fees.
     await page.reload();
     await page.getByRole("timer").getByText(/^9:\d\d$/).waitFor();
     await page.getByRole("button", { name: "Continue" }).click();
@@ -57,11 +58,11 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     const link = await page.getByRole("textbox", { name: "Your private link" }).inputValue();
     const phone = await buyer({ phone: true, node: 1 });
     await open(phone, new URL(link).pathname);
-    assert.equal(await phone.getByText("Ann Lovell").count(), 0, "a stranger reads the buyer's name");
-    await phone.goto("/"); // the part behind # alone would load nothing
+    assert.equal(await phone.getByText("Ann Lovell").count(), 0, "the buyer's name is visible without the guest key");
+    await phone.goto("/"); // Changing only the URL's fragment would not reload the page.
     await open(phone, new URL(link).pathname + new URL(link).hash);
     await phone.getByText("Ann Lovell").waitFor();
-    assert.equal(new URL(phone.url()).hash, "", "the key stays in the address");
+    assert.equal(new URL(phone.url()).hash, "", "the guest key is still in the URL");
     await phone.reload();
     await shown(phone);
     await phone.getByText("Ann Lovell").waitFor();
@@ -70,7 +71,7 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     assert.deepEqual([order.status, order.price, order.metadata.name], ["booked", 7650, "Ann Lovell"]);
 };
 
-/** Two buyers want one seat: one gets it, the other is told which may be had instead, and takes it with a click. */
+/** Two buyers click the same seat. One gets it, and the other accepts a suggested seat with one click. */
 exports.rivals = async ({ buyer, open }) => {
     const [ann, bob] = [await buyer(), await buyer({ node: 1 })];
     const wanted = { name: /^Row A, seat 5,/ };
@@ -87,11 +88,11 @@ exports.rivals = async ({ buyer, open }) => {
     const winner = loser === ann ? bob : ann;
     await winner.getByRole("region", { name: "Your seats" }).getByText("Row A, seat 5").waitFor();
     await loser.getByRole("gridcell", { name: "Row A, seat 5, Stalls, unavailable" }).waitFor();
-    await winner.getByRole("button", { name: "Remove all" }).click(); // and the other sees it at once
+    await winner.getByRole("button", { name: "Remove all" }).click(); // The other buyer's map must show this immediately.
     await loser.getByRole("gridcell", { name: /^Row A, seat 5, .* available$/ }).waitFor();
 };
 
-/** The leader dies during a hold: the countdown goes on, and the seats are booked. */
+/** The leader is killed during a hold. The countdown keeps running and the booking succeeds. */
 exports.failover = async ({ buyer, open, command, urls }) => {
     const states = await Promise.all(urls.map((/** @type {string} */ _, /** @type {number} */ i) => command("status", {}, i)));
     const leader = states.findIndex((state) => state.role === "leader"), other = (leader + 1) % urls.length;
@@ -111,7 +112,7 @@ exports.failover = async ({ buyer, open, command, urls }) => {
     await page.getByText("H10, H11").waitFor();
 };
 
-/** A sold-out event has a line; who stands in it gets the seats that come back, held. */
+/** A buyer joins the waiting list of a sold-out event and gets a hold on the seats that are cancelled. */
 exports.waiting = async ({ buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/events/3");

@@ -1,9 +1,10 @@
-/* Buying without looking: only keys are pressed, and only what a screen reader is told is known: the role, name and
- * states of where the keyboard is, and what live regions say. */
+/* Browser scenes in which a screen reader user books. They use only the keyboard, and they see only what a screen reader sees:
+ * the role, name and states of the focused element, and the text of live regions. */
 "use strict";
 const assert = require("node:assert");
 
-/** @param {import("playwright-core").Page} page */
+/** Returns a simulated screen reader for a page. It also counts key presses.
+ * @param {import("playwright-core").Page} page */
 async function createReader(page) {
     const tree = await page.context().newCDPSession(page);
     let keys = 0;
@@ -14,7 +15,7 @@ async function createReader(page) {
             await page.keyboard.press(key);
         }
     }
-    /** Where the keyboard is, as the accessibility tree has it. */
+    /** Returns the focused element's role, name and states from the accessibility tree. */
     async function focused() {
         const { result } = await tree.send("Runtime.evaluate", { expression: "document.activeElement" });
         const { nodes: [node] } = await tree.send("Accessibility.getPartialAXTree",
@@ -22,7 +23,8 @@ async function createReader(page) {
         const states = Object.fromEntries((node.properties ?? []).map((one) => [one.name, one.value.value]));
         return { role: String(node.role?.value), name: String(node.name?.value ?? ""), states };
     }
-    /** Presses Tab until it stands on something of that role and name. @param {string} role @param {RegExp} name */
+    /** Presses Tab until an element with this role and name has the focus.
+     * @param {string} role @param {RegExp} name */
     async function tabTo(role, name) {
         const heard = [];
         for (let i = 0; i < 40; i++) {
@@ -33,18 +35,19 @@ async function createReader(page) {
         }
         throw new Error(`no ${role} ${name} within 40 keys; heard:\n${heard.join("\n")}`);
     }
-    /** Waits until the page has led the keyboard there. @param {string} role @param {RegExp} name */
+    /** Waits until the page itself moves the focus to an element with this role and name.
+     * @param {string} role @param {RegExp} name */
     async function waitForFocus(role, name) {
         const end = Date.now() + 20000;
         for (let at = await focused(); at.role !== role || !name.test(at.name); at = await focused()) {
-            if (Date.now() > end) throw new Error(`the keyboard is at ${at.role} "${at.name}", not at ${role} ${name}`);
+            if (Date.now() > end) throw new Error(`the focus is on ${at.role} "${at.name}", not on ${role} ${name}`);
         }
     }
-    /** Waits until a live region says it. @param {RegExp} text */
+    /** Waits until a live region contains matching text. @param {RegExp} text */
     async function waitForAnnouncement(text) {
         const end = Date.now() + 20000;
         for (let said = ""; !text.test(said);) {
-            if (Date.now() > end) throw new Error(`nobody said ${text}, but: ${said}`);
+            if (Date.now() > end) throw new Error(`no live region matched ${text}; announced: ${said}`);
             const { nodes } = await tree.send("Accessibility.getFullAXTree");
             const regions = nodes.filter((node) => ["status", "alert"].includes(String(node.role?.value)));
             const below = new Set(regions.flatMap((node) => node.childIds ?? []));
@@ -53,11 +56,11 @@ async function createReader(page) {
         }
     }
     return { press, focused, tabTo, waitForFocus, waitForAnnouncement, keys: () => keys,
-        /** Words are typed by everybody alike, so they do not count. @param {string} text */
+        /** Types text. These keys are not counted, because mouse users have to type them too. @param {string} text */
         write: (text) => page.keyboard.type(text) };
 }
 
-/** Fills in who comes, and books. @param {Awaited<ReturnType<typeof createReader>>} reader */
+/** Fills in the checkout form and submits it. @param {Awaited<ReturnType<typeof createReader>>} reader */
 async function checkOut(reader) {
     await reader.tabTo("textbox", /^Name/);
     await reader.write("Ben Okafor");
@@ -69,7 +72,7 @@ async function checkOut(reader) {
     await reader.press("Enter");
 }
 
-/** Four seats together and a wheelchair place with its companion, by the form. */
+/** Uses the seat finder to book a wheelchair space, a companion seat and four more adjacent seats. */
 exports.party = async ({ buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/");
@@ -79,7 +82,7 @@ exports.party = async ({ buyer, open, command }) => {
     await page.waitForURL("**/events/2");
     await page.locator("main[aria-busy=false]").waitFor();
     await reader.tabTo("spinbutton", /^Full price/);
-    await reader.write("5"); // four friends and the companion
+    await reader.write("5"); // This counts four friends and the companion.
     await reader.tabTo("spinbutton", /^Wheelchair spaces/);
     await reader.write("1");
     await reader.press("Enter");
@@ -97,7 +100,7 @@ exports.party = async ({ buyer, open, command }) => {
     console.log(`keyboard: ${reader.keys()} keys from the list of events to the tickets of six people`);
 };
 
-/** Two seats on the map: one tab stop, arrows along the rows, Enter. */
+/** Books two seats on the map with Tab, the arrow keys and Enter. */
 exports.map = async ({ buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/1");

@@ -1,4 +1,4 @@
-/* The shop in a theatre's own site (embed.js), with payment at another site (contrib/example-shop). */
+/* Books through the shop embedded in a venue's site (embed.js) and pays on a third site (contrib/example-shop). */
 "use strict";
 const assert = require("node:assert");
 
@@ -27,7 +27,8 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     await frame.getByRole("textbox", { name: "Email" }).fill("fay@example.com");
     await frame.getByRole("checkbox").click();
     await frame.getByRole("button", { name: "Pay €50.50" }).click();
-    await page.getByRole("heading", { name: "€50.50" }).waitFor(); // The payment site has the whole window.
+    // The payment site replaces the whole window, not just the frame.
+    await page.getByRole("heading", { name: "€50.50" }).waitFor();
     const ticket = `${SHOP}/orders/${held.order}`, payment = new URL(page.url());
     assert.deepEqual([[...payment.searchParams], payment.hash], [[["order", held.order], ["back", ticket]], ""]);
     await page.getByRole("button", { name: "Pay" }).click();

@@ -1,11 +1,11 @@
-/* A house of 20,000 seats. Times are those of the page's thread, so that a busy machine tells the same; what the browser
- * waited for is not in them. */
+/* Browser scenes for a venue with 20,000 seats. Durations are the CPU time of the page's main thread, so they exclude waiting and
+ * do not depend on the machine's load. */
 "use strict";
 const assert = require("node:assert");
 
-/** The longest task of the page's thread and their sum, in ms, while `work` ran.
- * @param {import("playwright-core").Browser} browser @param {import("playwright-core").Page} page @param {() =>
- * Promise<void>} work */
+/** Runs `work` and returns the CPU time of the main thread's longest task and of all its tasks, in ms.
+ * @param {import("playwright-core").Browser} browser @param {import("playwright-core").Page} page
+ * @param {() => Promise<void>} work */
 async function measure(browser, page, work) {
     await browser.startTracing(page, { categories: ["toplevel", "disabled-by-default-devtools.timeline"] });
     await work();
@@ -42,26 +42,27 @@ exports.measure = async (/** @type {any} */ { browser, buyer, open, command }) =
     });
     await page.getByRole("button", { name: "Show all seats" }).click();
 
-    // 500 changes a second: each tenth of a second a request blocks or frees 50 seats all over the house.
+    // To produce 500 changes a second, a request blocks or unblocks 50 seats across the venue every 100 ms.
     let changes = 0;
     const live = await measure(browser, page, async () => {
         const begun = Date.now();
         for (let round = 0; round < 30; round++) {
-            const row = String.fromCharCode(65 + Math.floor(round / 2) % 25); // of 20 sections, two or three seats each
+            // Each request changes two or three seats of this row in all 20 sections.
+            const row = String.fromCharCode(65 + Math.floor(round / 2) % 25);
             const seats = Array.from({ length: 50 }, (_, i) => `S${i % 20 + 1}-${row}${Math.floor(i / 20) + 1}`);
             changes += (await command(round % 2 ? "unblock" : "block", { event: "big", seats })).seats.length;
             const early = begun + round * 100 - Date.now();
             if (early > 0) await page.waitForTimeout(early);
         }
     });
-    console.log(`20,000 seats: the first map takes ${first.sum} ms of work (${sum} ms by the clock) and ${elements} elements`);
+    console.log(`20,000 seats: the first map takes ${first.sum} ms of work (${sum} ms of wall time) and ${elements} elements`);
     console.log(`longest task of six zooms ${zoom.longest} ms, of 60 steps of a pan ${pan.longest} ms (${pan.sum} ms in all)`);
-    console.log(`longest task while ${changes} changes came, at most 500 a second: ${live.longest} ms`);
+    console.log(`longest task while ${changes} changes arrived, at most 500 a second: ${live.longest} ms`);
     await command("block", { event: "big", seats: ["S1-A1"] });
     await page.getByRole("gridcell", { name: /^Row A, seat 1, .*unavailable/ }).first().waitFor({ state: "attached" });
 };
 
-/** Lists of events come in pages; no view stops at the first. */
+/** The list of events is paginated, and every view must read past the first page. */
 exports.programme = async (/** @type {any} */ { buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/new");

@@ -1,7 +1,7 @@
-/* Amounts in every currency, and times in the event's zone. */
+/* Browser scenes that check amounts in every currency and times in each event's time zone. */
 const assert = require("node:assert");
 
-/* ISO 4217 minor units, from java.util.Currency, which lacks only UYW. All other codes have two. */
+/* The number of decimal places per ISO 4217, taken from java.util.Currency (which lacks only UYW). All other codes have two. */
 const EXPONENTS = {
     0: "ADP BEF BIF BYB BYR CLP DJF ESP GNF GRD ISK ITL JPY KMF KRW LUF MGF PTE PYG ROL RWF TPE TRL UGX UYI VND VUV XAF XOF "
         + "XPF XAG XAU XBA XBB XBC XBD XDR XFO XFU XPD XPT XSU XTS XUA XXX",
@@ -10,7 +10,7 @@ const EXPONENTS = {
 };
 const AMOUNTS = { 0: "12,345,678", 2: "123,456.78", 3: "12,345.678", 4: "1,234.5678" };
 
-/** Tries all codes of three letters, which include every currency. */
+/** Formats an amount for every three-letter code, which covers all currencies. */
 exports.currencies = async ({ buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/");
@@ -35,7 +35,7 @@ exports.currencies = async ({ buyer, open, command }) => {
     await page.getByRole("button", { name: /Sell .* for HUF\s4,500\.00/ }).waitFor();
 };
 
-/** Every accepted form of `start` shows 20:00 in a browser that is in another zone. */
+/** Every accepted form of `start` must display as 20:00, even in a browser that is in another time zone. */
 exports.times = async ({ buyer, open, command }) => {
     const forms = [
         { start: "2031-07-01 20:00", zone: "America/New_York" },

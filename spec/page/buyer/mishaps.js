@@ -1,9 +1,9 @@
-/* What goes wrong between the first click and the ticket. */
+/* Browser scenes in which something unexpected happens between selecting a seat and getting the ticket. */
 "use strict";
 const assert = require("node:assert");
 const { checkOut, delay } = require("./buying.js");
 
-/** "Continue" while a seat is still asked for goes on with it, once it is held. */
+/** The buyer clicks Continue while the hold request is pending. The checkout opens once the seat is held. */
 exports.hurry = async ({ buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/1");
@@ -14,7 +14,7 @@ exports.hurry = async ({ buyer, open }) => {
     await page.getByRole("region", { name: "Your seats" }).getByText("F10").waitFor();
 };
 
-/** The order changes behind the last step: nobody is booked at a price that they have not seen. */
+/** The order changes during checkout. The buyer must see the new price before the booking succeeds. */
 exports.dearer = async ({ buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/events/1");
@@ -33,7 +33,7 @@ exports.dearer = async ({ buyer, open, command }) => {
     await checkOut(page, "Fay");
 };
 
-/** The page's own node is gone. Another one is another host, where the browser has no cookie. */
+/** The buyer's node becomes unreachable. The buyer continues on another node, for which the browser has no cookie. */
 exports.elsewhere = async ({ buyer, open, urls }) => {
     const page = await buyer();
     await open(page, "/events/1");

@@ -13,7 +13,7 @@ async function until(what, check) {
     }
 }
 
-/** Opens a browser and collects its requests outside the sub-path in `strays`. */
+/** Opens a browser. The returned checkLinks() fails if any request or link of the page leaves the sub-path. */
 async function visitor(buyer) {
     const page = await buyer({ ignoreHTTPSErrors: true }), strays = [];
     page.setDefaultTimeout(40000);
@@ -27,7 +27,7 @@ async function visitor(buyer) {
     return { page, checkLinks };
 }
 
-/** Books a seat at a node directly and waits until the map shows it. */
+/** Books a seat directly on a node, bypassing the proxy, and waits until the map shows it as unavailable. */
 async function sell(page, command, node, number) {
     await until(`H${number} is booked`, async () => (await command("book",
         { event: "1", customer: "zoe", seats: [`H${number}`], request: `h${number}` }, node)).order);
@@ -46,14 +46,14 @@ function isolate(node) {
 
 exports.survives = async ({ buyer, open, command, urls }) => {
     const { page, checkLinks } = await visitor(buyer);
-    let streaming = -1, polls = 0; // the node that serves the map's stream
+    let streaming = -1, polls = 0; // `streaming` is the index of the node that serves the map's stream.
     page.on("response", (response) => {
         if (response.url().includes("/seats?")) polls++;
         if (!response.url().includes("/stream") || !response.ok()) return;
         const port = response.headers()["x-upstream"].split(":").pop();
         streaming = urls.findIndex((url) => url.endsWith(`:${port}`));
     });
-    await open(page, SHOP); // without a trailing slash
+    await open(page, SHOP); // This URL has no trailing slash.
     await page.getByRole("img", { name: "The Playhouse" }).evaluate((image) => image.decode());
     await checkLinks();
     await page.getByRole("link", { name: "The Seagull" }).click();

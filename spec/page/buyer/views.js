@@ -1,14 +1,14 @@
-/* Every view of the page: without a finding of axe-core, in light and dark, on a phone and a desk; and whatever a theatre
- * or a buyer writes stays text. */
+/* Checks every view of the shop with axe-core, in light mode on a desktop and in dark mode on a phone. It also checks that text
+ * from venues and buyers is never interpreted as HTML. */
 "use strict";
 const assert = require("node:assert");
 const { source } = require("axe-core");
 
 /** @typedef {import("playwright-core").Page} Page */
 
-/** Goes through all views of an event; `inspect` is called at each.
- * @param {any} tools @param {Page} page @param {string} event with free seats @param {string} name of the buyer
- * @param {(view: string) => Promise<void>} inspect */
+/** Books seats for an event and calls `inspect` on each view along the way.
+ * @param {any} tools @param {Page} page @param {string} event An event with available seats.
+ * @param {string} name The buyer's name. @param {(view: string) => Promise<void>} inspect */
 async function visitAll({ open }, page, event, name, inspect) {
     await open(page, "/");
     await inspect("events");
@@ -20,7 +20,7 @@ async function visitAll({ open }, page, event, name, inspect) {
     await page.getByRole("button", { name: "Continue" }).click();
     await page.getByRole("textbox", { name: "Name" }).waitFor();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await inspect("checkout with faults");
+    await inspect("checkout with errors");
     await page.getByRole("textbox", { name: "Name" }).fill(name);
     await page.getByRole("textbox", { name: "Email" }).fill("eve@example.com");
     await page.getByRole("checkbox").click();
@@ -41,7 +41,7 @@ exports.axe = async (/** @type {any} */ tools) => {
             inspected++;
             await page.evaluate(source);
             const { violations, passes } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-            assert.ok(passes.length > 10, `${view}: axe has looked at nothing`);
+            assert.ok(passes.length > 10, `${view}: axe ran too few checks`);
             for (const one of violations) {
                 found.push(`${view}, ${colorScheme}: ${one.id}: ${one.help}\n    ${one.nodes.slice(0, 3)
                     .map((/** @type {any} */ node) => `${node.html.slice(0, 160)} ${node.failureSummary}`).join("\n    ")}`);
@@ -54,21 +54,21 @@ exports.axe = async (/** @type {any} */ tools) => {
         }
     }
     assert.equal(found.join("\n"), "");
-    console.log(`axe: no finding in ${inspected} looks at views`);
+    console.log(`axe: no violations in ${inspected} views`);
 };
 
 const HOSTILE = "<script>alert(1)</script>\"><img src=x onerror=alert(2)> \u202Eשלום مرحبا\u202C " + "🎭".repeat(200);
 
-/** Event 5 is called so (views_spec.lua), and so is its buyer. */
+/** Event 5 has HOSTILE as its title (see views_spec.lua), and the buyer uses it as their name. */
 exports.text = async (/** @type {any} */ tools) => {
     const page = await tools.buyer({ phone: true });
-    page.on("dialog", (/** @type {any} */ dialog) => { throw new Error(`a text ran: ${dialog.message()}`); });
+    page.on("dialog", (/** @type {any} */ dialog) => { throw new Error(`injected script ran: ${dialog.message()}`); });
     const shownIn = [];
     await visitAll(tools, page, "5", HOSTILE.slice(0, 60), async (view) => {
-        assert.equal(await page.locator("img:not(.code), main script").count(), 0, `${view}: a text became an element`);
+        assert.equal(await page.locator("img:not(.code), main script").count(), 0, `${view}: text was parsed as HTML`);
         const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
         assert.ok(wide <= 0, `${view} is ${wide} px too wide`);
         if ((await page.locator("main").innerText()).includes("<script>alert(1)</script>\"><img src=x")) shownIn.push(view);
     });
-    assert.deepEqual(shownIn, ["events", "event", "event with seats", "checkout with faults", "ticket"]);
+    assert.deepEqual(shownIn, ["events", "event", "event with seats", "checkout with errors", "ticket"]);
 };

@@ -1,8 +1,8 @@
-/* The machines that sell, and who may look after them. */
+/* Browser scenes for the cluster view and for logging in. */
 const assert = require("node:assert");
 const box = require("./box.js");
 
-/** A button moves the leader; a node that is gone is told. */
+/** Transfers leadership with the button in the cluster view. */
 exports.leads = async (tools) => {
     const { visit, command } = box(tools);
     const page = await visit("/staff/cluster");
@@ -18,7 +18,7 @@ exports.leads = async (tools) => {
     await page.getByText("quorum", { exact: true }).waitFor();
 };
 
-/** Where the profile has users: a name and password, or a key; who is no operator stays outside. */
+/** If the profile has users, staff log in with a password or an API key. Users below operator access are rejected. */
 exports.logs_in = async (tools) => {
     const { buyer, urls } = tools;
     /** @param {string} name @param {string} password */

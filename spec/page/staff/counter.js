@@ -1,8 +1,8 @@
-/* The counter: what staff do with the seats of an event. */
+/* Browser scenes in which staff sell and manage the seats of an event. */
 const assert = require("node:assert");
 const box = require("./box.js");
 
-/** Sells by keyboard alone, moves, swaps and cancels; the map of another window follows. */
+/** Sells seats with the keyboard, then moves, swaps and cancels them. The map in a second window must show the changes. */
 exports.sells = async (tools) => {
     const { visit, command, seat, show } = box(tools);
     const id = await show("A Christmas Carol");
@@ -12,7 +12,7 @@ exports.sells = async (tools) => {
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "Choose seats" }).waitFor();
 
-    // One tab stop leads into the map, to its first free seat; arrows go along the row.
+    // The map's only tab stop is its first available seat, and the arrow keys move along the row.
     await page.getByRole("grid").locator("[tabindex='0']").focus();
     await page.keyboard.press("Enter");
     await page.keyboard.press("ArrowRight");
@@ -31,13 +31,13 @@ exports.sells = async (tools) => {
     await page.getByRole("button", { name: "Move", exact: true }).click();
     await seat(page, "B1").and(page.getByRole("gridcell", { selected: true })).waitFor();
 
-    await seat(page, "B1").click(); // only the other one stays chosen
+    await seat(page, "B1").click(); // This deselects B1, so only B2 stays selected.
     await page.getByRole("button", { name: "Swap with" }).click();
     await seat(page, "A1").click();
     await page.getByRole("button", { name: "Swap", exact: true }).click();
     await page.getByRole("button", { name: "Cancel 2 seats" }).click();
 
-    // It cannot be taken back, so it is asked first, and nothing is done without an answer.
+    // A cancellation cannot be undone, so it needs confirmation. Dismissing the dialog must leave the order unchanged.
     await page.getByRole("dialog").getByRole("button", { name: "Keep order" }).click();
     const [order] = (await command("orders", { event: id })).filter((one) => one.metadata?.name.startsWith("Ina"));
     assert.deepEqual([order.status, order.seats.map((one) => one.seat)], ["booked", ["B1", "A1"]]);
@@ -47,7 +47,7 @@ exports.sells = async (tools) => {
     await other.getByRole("gridcell", { name: "A1, available" }).waitFor();
 };
 
-/** Blocks and unblocks; says which seats can be had instead of one that a rule refuses; a seat that is lost is told. */
+/** Blocks and unblocks a seat. Then a selected seat is sold elsewhere, which the panel must report. */
 exports.blocks = async (tools) => {
     const { visit, command, seat, show } = box(tools);
     const id = await show("Macbeth"), page = await visit(`/staff/events/${id}`);

@@ -1,8 +1,8 @@
-/* The doors: each ticket once, whichever door. */
+/* Browser scenes for check-in and for the order search. */
 const assert = require("node:assert");
 const box = require("./box.js");
 
-/** Puts a page on duty at a door. */
+/** Starts check-in at a door in a new browser context and returns the page. */
 async function startCheckIn(visit, event, door, node) {
     const page = await visit("/staff/door", { node });
     await page.getByLabel("Event").selectOption(event);
@@ -13,7 +13,7 @@ async function startCheckIn(visit, event, door, node) {
 }
 const resultHeading = (page) => page.locator(".verdict h1").textContent();
 
-/** Two doors, through different nodes, at the same moment: one lets the party in, the other tells who was quicker. */
+/** Two doors on different nodes scan the same ticket at once. One admits the guests, and the other reports a duplicate. */
 exports.once = async (tools) => {
     const { visit, command, show } = box(tools);
     const event = await show("Twelfth Night"), orders = [];
@@ -30,13 +30,13 @@ exports.once = async (tools) => {
     const headings = await Promise.all(doors.map(resultHeading));
     assert.deepEqual([...headings].sort(), ["Admit 2", "Already checked in"]);
 
-    // The one who was let in loads the page again: it is the same visit, and no second admission.
+    // Reloading the successful page repeats the same request, so it must not count as a second check-in.
     const first = doors[headings.indexOf("Admit 2")];
     await first.reload();
     assert.equal(await resultHeading(first), "Admit 2");
 };
 
-/** A hand scanner types the ticket's code and Enter, on a keyboard of any country. */
+/** A handheld scanner types the ticket's code and presses Enter, possibly with a different keyboard layout. */
 exports.scans = async (tools) => {
     const { visit, command, show, urls } = box(tools);
     const event = await show("The Tempest"), other = await show("Othello", 30);
@@ -46,13 +46,13 @@ exports.scans = async (tools) => {
     const page = await startCheckIn(visit, event, "north", 0);
     /** @param {string} text @param {string} word */
     async function scan(text, word) {
-        await page.keyboard.type(`${text}\n`); // the field has the focus by itself
+        await page.keyboard.type(`${text}\n`); // The page focuses the field automatically.
         await page.locator(".verdict h1", { hasText: word }).waitFor();
         await page.waitForFunction(() => document.activeElement?.id === "ticket");
     }
     await scan(`${urls[0]}/orders/${order}`, "Admit 3");
     await page.getByText("3 of 4 checked in").or(page.getByText("3 of 3 checked in")).first().waitFor();
-    await page.getByRole("button", { name: "C2: admitted" }).click(); // has not come yet
+    await page.getByRole("button", { name: "C2: admitted" }).click(); // This guest has not arrived yet.
     await page.getByRole("button", { name: "C2: not admitted" }).waitFor();
     await page.locator("#ticket").focus();
     await scan(`httpsÖ--theatre.example-orders-${order.toLowerCase()}`, "Already checked in");
@@ -64,7 +64,7 @@ exports.scans = async (tools) => {
     await scan("https://theatre.example/orders/N0SUCHT1CKET0", "Ticket not found");
 };
 
-/** An order is found by whatever somebody at the counter has. */
+/** Finds an order by name, email address, customer ID, order ID, ticket URL and seat, and then checks it in. */
 exports.finds = async (tools) => {
     const { visit, command, show } = box(tools);
     const event = await show("Cymbeline");

@@ -1,4 +1,5 @@
-/* Each view for everybody: axe-core finds nothing, in light and dark, wide and narrow, and nothing is cut off. */
+/* Checks every box office view with axe-core and for horizontal overflow, in light mode on a desktop and in dark mode on a
+ * phone. */
 const assert = require("node:assert");
 const box = require("./box.js");
 const { readFile } = require("node:fs/promises");

@@ -1,4 +1,4 @@
-/* What leaves the screen: lists on paper, tickets, tables for spreadsheets. */
+/* Browser scenes for printed door lists, printed tickets and CSV exports. */
 const assert = require("node:assert");
 const box = require("./box.js");
 const { readFile } = require("node:fs/promises");
@@ -7,13 +7,13 @@ const NAMES = ["=HYPERLINK(\"http://x\",\"y\")", "+49 30 1234", "-2+3", "@SUM(A1
     "<script>alert(1)</script>", "\"><img src=x onerror=alert(1)>",
     "Ann \"the Fox\" Baker, Jr.", "two\nlines", "יעל כהן", "😀".repeat(200), "plain"];
 
-/** Cells of a CSV, as a spreadsheet reads them. */
+/** Parses CSV text into a flat list of cells, as a spreadsheet would. */
 function cellsOf(text) {
     return [...text.matchAll(/(?:"((?:[^"]|"")*)"|([^",\r\n]*))(,|\r\n)/g)].map((found) => found[1]?.replaceAll('""',
         '"') ?? found[2]);
 }
 
-/** Names of customers stay text: on the page, on paper, and in a spreadsheet, where none is a formula. */
+/** Customer names must stay plain text on the page, on tickets and in the CSV file, where none may become a formula. */
 exports.names = async (tools) => {
     const { visit, command, show } = box(tools);
     const event = await show(`<b>King</b> & "Lear" ${"😀".repeat(20)}`);
@@ -25,7 +25,7 @@ exports.names = async (tools) => {
     assert.equal(await page.getByRole("rowheader").count(), NAMES.length);
     const [file] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download CSV" }).click()]);
     const text = await readFile(await file.path(), "utf8"), cells = cellsOf(text.slice(1));
-    assert.equal(text[0], "\ufeff", "spreadsheets know by it that the text is UTF-8");
+    assert.equal(text[0], "\ufeff", "spreadsheets need the byte order mark to detect UTF-8");
     for (const name of NAMES) {
         const formula = /^\s*[\u200f]?[=+\-@]/.test(name);
         assert.ok(cells.includes(formula ? `'${name}` : name), `${JSON.stringify(name)} in ${JSON.stringify(cells)}`);
@@ -38,7 +38,7 @@ exports.names = async (tools) => {
     assert.equal(await page.locator(".ticket img").count(), NAMES.length, "each ticket has its code");
 };
 
-/** The door list prints whole, with a box for each order and without the buttons. */
+/** The printed door list has a check box for every order and no buttons. */
 exports.list = async (tools) => {
     const { visit, command, show } = box(tools);
     const event = await show("Coriolanus");

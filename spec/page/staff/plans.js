@@ -1,11 +1,11 @@
-/* A new event out of a plan's file. */
+/* Browser scenes that create an event from a seating plan. */
 const assert = require("node:assert");
 const box = require("./box.js");
 
 const TABLE = "Parkett;;\r\nBereich;Reihe;Platz\r\n".replace("Bereich;Reihe;Platz", "section;row;seat")
     + "Galerie süd;A;1-8, 9-14\r\nGalerie süd;B;1-14\r\nLoge;1;1-4\r\n";
 
-/** A spreadsheet saved on an old machine becomes a house that is drawn before anything is added. */
+/** Previews a Latin-1 CSV file, typed plans and a workbook, and then creates the event. Previews must not save anything. */
 exports.file = async (tools) => {
     const { visit, command, seat } = box(tools);
     const page = await visit("/staff/new"), charts = (await command("charts")).length;
@@ -18,7 +18,7 @@ exports.file = async (tools) => {
     await page.getByRole("gridcell", { name: "Galerie süd" }).first().waitFor();
     assert.equal((await command("charts")).length, charts, "nothing is added by a preview");
 
-    // What cannot be read is said where it stands, and mended in place.
+    // An error in the plan is reported with its line number, and it can be corrected in the same field.
     await page.getByLabel("Or type it here").fill("A 1-8\nBalcony");
     await page.getByText("line 2: 'Balcony' has no seats").waitFor();
     await page.getByLabel("Or type it here").fill("A 1-8\nB 8");
@@ -37,7 +37,7 @@ exports.file = async (tools) => {
     await seat(page, "B8").waitFor();
 };
 
-/** The plans that programs export are JSON; an event may also take a house that is there. */
+/** Previews a JSON plan, and then creates an event from an existing chart. */
 exports.json = async (tools) => {
     const { visit, command } = box(tools);
     const page = await visit("/staff/new");

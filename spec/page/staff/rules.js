@@ -1,4 +1,4 @@
-/* The rules: typed into the page, rehearsed, deployed, and taken back. */
+/* Browser scenes that edit, rehearse, deploy and roll back a policy. */
 const assert = require("node:assert");
 const box = require("./box.js");
 
@@ -13,7 +13,7 @@ exports.deploys = async (tools) => {
         seats: [`A${i * 3 - 2}`, `A${i * 3 - 1}`, `A${i * 3}`].slice(0, i) });
     const page = await visit("/staff/rules"), field = page.getByLabel("Policy source (Lua)"), report = page.getByRole("status");
 
-    // A mistake is told in its line.
+    // The editor must point to the line that has the error.
     await field.fill(RULE.replace("max_per", "max_pre"));
     await page.getByRole("button", { name: "Check" }).click();
     await page.getByRole("button", { name: "Go to line 3" }).click();
@@ -21,7 +21,7 @@ exports.deploys = async (tools) => {
         /^ {4}rules = /);
 
     await field.fill("");
-    await field.pressSequentially(RULE, { timeout: 90000 }); // as a person types it
+    await field.pressSequentially(RULE, { timeout: 90000 }); // Typing key by key exercises the editor's auto-indent.
     await page.getByRole("button", { name: "Rehearse" }).click();
     await report.getByText(/would be rejected/).waitFor({ timeout: 60000 });
     await report.getByText(/max_per_customer/).first().waitFor();
@@ -33,14 +33,14 @@ exports.deploys = async (tools) => {
     await report.getByText(/is active on all nodes/).waitFor();
     assert.equal((await command("book", { event, customer: "eve", seats: ["C1", "C2", "C3"] }, 1)).rule, "max_per_customer");
 
-    // Back to what was there before: the second entry of the list.
+    // Roll back to the previous version, which is the second entry in the list.
     await page.getByRole("complementary").getByRole("button", { name: /^Roll back to version/ }).first().click();
     await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
     await report.getByText(/is active\. It is a copy of version/).waitFor();
     assert.equal((await command("book", { event, customer: "eve", seats: ["C1", "C2", "C3"] }, 2)).status, "booked");
 };
 
-/** What is put in by a click is a policy that passes the check: all of it together, on top of the default one. */
+/** Adds all common rules to a policy and checks that the result is valid. */
 exports.ready = async (tools) => {
     const { visit } = box(tools), page = await visit("/staff/rules"), field = page.getByLabel("Policy source (Lua)");
     await field.fill("-- rules = { none yet }\nreturn policy {\n    name = \"ready\",\n    rules = {},\n}\n");
@@ -52,7 +52,7 @@ exports.ready = async (tools) => {
     await page.getByRole("status").getByText("The policy is valid").waitFor();
 };
 
-/** From a fresh demo to a rule of three lines: the party of four that was sold is what the rehearsal finds. */
+/** Starting from a fresh demo, sells four seats and then rehearses and deploys a three-line policy that rejects such a sale. */
 exports.demo = async (tools) => {
     const { visit, command } = box(tools), page = await visit("/staff");
     await page.getByRole("link", { name: "Inception" }).click();

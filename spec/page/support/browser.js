@@ -1,13 +1,12 @@
-/* Runs one scene of a spec in a real browser: `node spec/page/support/browser.js FILE SCENE URL...`. A scene is a function
- * that FILE exports; it gets the tools below and throws when something is not as it should be. What it prints is the
- * spec's to show. */
+/* Runs one scene in a real browser: `node spec/page/support/browser.js FILE SCENE URL...`. A scene is a test function that FILE
+ * exports. It receives the tools defined below and throws if a check fails. Its output is passed on to the spec. */
 "use strict";
 const { resolve } = require("node:path");
 const { chromium } = require("playwright-core");
 
 const [file, scene, ...urls] = process.argv.slice(2);
 
-/** What a page says that must not be: errors of scripts, and what its Content-Security-Policy refuses.
+/** Script errors and Content-Security-Policy violations from all pages. Any entry fails the scene.
  * @type {string[]} */
 const pageErrors = [];
 
@@ -20,7 +19,8 @@ function collectErrors(page) {
     });
 }
 
-/** A command of the node's operator: its answer, or the problem. @param {string} name @param {object} [values] */
+/** Runs a command through a node's HTTP API and returns the JSON response, even if it is an error.
+ * @param {string} name @param {object} [values] */
 async function command(name, values = {}, node = 0) {
     const key = process.env.USHER_KEY;
     const response = await fetch(`${urls[node]}/v1/${name}`, { method: "POST", body: JSON.stringify(values),
@@ -30,15 +30,17 @@ async function command(name, values = {}, node = 0) {
 
 async function main() {
     const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-        args: ["--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"] }); // Each NAME.test is a site of its own.
-    /** Another buyer, with a browser profile of their own. */
+        // The browser treats each NAME.test as a separate site.
+        args: ["--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"] });
+    /** Returns a page in a new browser context, which has its own cookies and storage. */
     async function buyer({ phone = false, node = 0, ...options } = {}) {
         const context = await browser.newContext({ locale: "en-GB", baseURL: urls[node], hasTouch: phone, isMobile: phone,
             viewport: phone ? { width: 390, height: 844 } : { width: 1280, height: 800 }, ...options });
         context.on("page", collectErrors);
         return context.newPage();
     }
-    /** Opens an address and waits until its view is there. @param {import("playwright-core").Page} page @param {string} path */
+    /** Opens a path and waits until its view has loaded.
+     * @param {import("playwright-core").Page} page @param {string} path */
     async function open(page, path) {
         await page.goto(path);
         await shown(page);
@@ -47,7 +49,7 @@ async function main() {
     const shown = (page) => page.locator("main[aria-busy=false]").waitFor();
     try {
         await require(resolve(file))[scene]({ browser, buyer, open, shown, command, urls });
-        if (pageErrors.length > 0) throw new Error(`the page has faults:\n${pageErrors.join("\n")}`);
+        if (pageErrors.length > 0) throw new Error(`the page reported errors:\n${pageErrors.join("\n")}`);
     } finally {
         await browser.close();
     }

@@ -1,4 +1,4 @@
---- Runs a real nginx in the foreground. The variable USHER_NGINX names another binary than Debian's.
+--- Runs a real nginx in the foreground. Set USHER_NGINX to use a binary other than Debian's.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
@@ -18,9 +18,9 @@ end
 
 --- Starts nginx with `text` in its http block and waits until it listens. Each response names the node that it came
 --- from in the header X-Upstream.
----@param dir string a directory for its files
+---@param dir string The directory for the configuration and the log.
 ---@param port integer
----@return table process the caller kills it
+---@return table process The caller must kill this process.
 function M.start(dir, port, text)
     dir = uv.fs_realpath(dir)
     cluster.write(dir .. "/nginx.conf", ([[

@@ -1,10 +1,10 @@
---- Plays a scene of spec/page in a real browser, on all nodes of a cluster that theatre.open() has made.
+--- Runs a browser scene against a cluster from theatre.open(). Raises an error with the nodes' logs if the scene fails.
 local process = require "spec.support.process"
 
----@param file string below spec/page, without .js
----@param scene string a function that it exports
+---@param file string The scene's file, relative to spec/page and without ".js".
+---@param scene string The name of a function that the file exports.
 ---@param options { seconds: number?, env: table<string, string>? }?
----@return string output what the scene printed
+---@return string output The text that the scene printed.
 return function(c, file, scene, options)
     options = options or {}
     local argv = { "node", "spec/page/support/browser.js", ("spec/page/%s.js"):format(file), scene }

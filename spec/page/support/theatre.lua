@@ -1,5 +1,5 @@
---- A theatre with its box office open: three nodes, a hall of stalls and circle, prices with fees. Specs of the page
---- buy here.
+--- The fixture for the browser specs: a cluster with an open shop, a hall with stalls and a circle, and prices with
+--- fees.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 
@@ -25,7 +25,7 @@ return policy {
 }
 ]]
 
---- Rows as `add-chart` takes them.
+--- Returns the hall's rows in the format that `add-chart` accepts.
 function M.hall()
     local rows = {}
     for i = 1, 11 do
@@ -42,8 +42,8 @@ function M.hall()
     return rows
 end
 
---- Opens it. `shop`, `web` and `profile` are Lua text for those tables; `n` nodes. The page's files are the source's.
---- `new` replaces cluster.new.
+--- Starts a cluster of `n` nodes that serves the pages from src/page. `shop`, `web` and `profile` are Lua source for
+--- extra keys in those tables. `new` replaces cluster.new.
 ---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function? }?
 function M.open(options)
     options = options or {}
@@ -61,14 +61,15 @@ function M.open(options)
     return c
 end
 
---- Adds an event of the hall, or of another chart.
+--- Adds an event on the given chart. `more` holds extra attributes.
 function M.show(c, id, title, start, chart, more)
     local about = { title = title, start = start, zone = "Europe/London", place = "Great hall" }
     for key, value in pairs(more or {}) do about[key] = value end
     c:must(1, "add-event", id, chart, "--currency", "EUR", "--attributes", json.encode(about))
 end
 
---- Its programme: 1 and 2 have seats, 3 is sold out, 4 has an area. The specs' JavaScript knows them by these numbers.
+--- Adds the events that the scenes refer to by ID: 1 and 2 have available seats, 3 is sold out, and 4 has a standing
+--- area.
 function M.season(c)
     c:must(1, "add-chart", "hall", json.encode(M.hall()))
     M.show(c, "1", "A Midsummer Night’s Dream", "2030-01-08T19:30:00Z", "hall")
