@@ -115,7 +115,7 @@ export const countOf = (places) => places.reduce((sum, place) => sum + (place.co
  * @param {number} n @param {string} one @param {string} [many] */
 export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
 
-export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, unpaid", booked: "sold", released: "released",
+export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "released",
     cancelled: "cancelled", expired: "expired" });
 
 // Matches the order URL in a ticket's QR code. Any separator is accepted, because a scanner that is set to another keyboard

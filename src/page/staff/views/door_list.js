@@ -44,7 +44,7 @@ function rowOf({ order, name, seats, places, admitted, since }, event) {
     const inside = admitted === 0 ? "" : `${admitted === places ? "" : `${admitted} of ${places} at `}${timeOfDay(since)}`;
     return tableRow(COLUMNS, ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },
         h("bdi", null, name)),
-        seats, places, order.status === "held" ? "held, unpaid" : inside,
+        seats, places, order.status === "held" ? "held, not paid" : inside,
             order.price > 0 ? money(order.price, order.currency) : "", order.order], order.status);
 }
 
