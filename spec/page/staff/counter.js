@@ -65,3 +65,11 @@ exports.blocks = async (tools) => {
     await page.getByRole("heading", { name: "Counter sale" }).waitFor();
     assert.equal((await command("seats", { event: id })).taken.C3, "booked");
 };
+
+/** A charge that is included in the price, such as VAT, is shown with its amount although it adds nothing to the total. */
+exports.included = async (tools) => {
+    const { visit, command } = box(tools);
+    const { order } = await command("book", { event: "1", customer: "ann", seats: ["D1", "D2"] });
+    const page = await visit(`/staff/orders/${order}`);
+    assert.equal(await page.getByRole("row", { name: "VAT" }).getByRole("cell").last().textContent(), "€6.61");
+};

@@ -46,7 +46,7 @@ export function priceLines(lines, currency) {
     return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr", null,
         h("td", null, line.text ?? [line.category, line.type].filter((word) => word && word !== "default").join(", ") ?? ""),
         h("td", { class: "number" }, line.count > 1 || !line.text ? `${line.count} × ${money(line.price, currency)}` : ""),
-        h("td", { class: "number" }, money(line.total, currency))))));
+        h("td", { class: "number" }, money(line.included ?? line.total, currency))))));
 }
 
 /** Returns a menu of ticket types for a seat or an area, or null if all types cost the same.

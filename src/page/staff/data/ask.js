@@ -5,7 +5,7 @@ import { request, readPages } from "../../shared/api.js";
 /** A seat of an order, or `count` places in a standing area.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
 /** @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
- *   text?: string, refundable?: boolean, included?: boolean }} Line */
+ *   text?: string, refundable?: boolean, included?: number }} Line */
 /** @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
  *   price: number, currency: string|null, metadata: any, index?: number }} Order */
 /** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
