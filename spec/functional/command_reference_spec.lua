@@ -224,7 +224,8 @@ describe("the examples of subcommands", function()
 
         local lost = cluster.new()
         for i = 1, 3 do lost:kill(i) end
-        must_run(line_of("recover"):gsub("data/default/%S+", "*/" .. lost.nodes[1].address), lost.dir, lost.nodes[1].address)
+        must_run(line_of("recover"):gsub("data/default/%S+", "*/" .. lost.nodes[1].address), lost.dir,
+            lost.nodes[1].address)
         lost:close()
         for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
         os.execute(("rm -rf '%s'"):format(dir))
