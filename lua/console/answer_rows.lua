@@ -125,7 +125,7 @@ local function with_event(rows)
 end
 
 --- Replaces the `counts` column with one column for each seat status. Returns the rows and the columns.
---- The new columns come last, or with `in_place` where `counts` was.
+--- The new columns replace the `counts` column if `in_place` is set, and are appended otherwise.
 local function flat(rows, columns, in_place)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end

@@ -5,6 +5,7 @@ local M = {}
 ---@class OfflineSource
 ---@field commands table[] definitions as `command_json` writes them, sorted by name
 ---@field usage string what `usher --help` and `usher policy --help` print
+---@field codecs table the module engine.codecs
 ---@field files table<string, string> the source code of the commands `help` and `complete`
 
 --- Loads one of the node's command files with a stand-in `node` that has only the definitions.

@@ -15,8 +15,8 @@ local GAPS = words.set "- -- _ . | || aisle gangway gang allee couloir pasillo"
 local MARKS = words.set "x o s # * \u{d7} \u{2713} \u{2714} \u{25a0} \u{25a1} \u{25cf} \u{25cb} \u{2022}"
 local WHEELCHAIR_MARKS = words.set "w \u{267f}"
 local SAMPLE_LINES = 200
-local CELL_HINT = "a cell of a grid holds a seat number, a label such as A1, or x, and an aisle is an empty cell; "
-    .. "if this is a table, give it a header or use --columns"
+local CELL_HINT = "fill all cells of a grid in one way: with seat numbers, with labels such as A1, or with x; "
+    .. "an aisle is an empty cell; if this is a table, give it a header or use --columns"
 
 --- Returns a table that maps a cell's text to its kind, and to its seats if it names any.
 local function cell_kinds()
@@ -140,7 +140,8 @@ local function names_rows(drawn, column, kinds)
     return apart and not repeated
 end
 
---- Checks that most neighbouring numbers are consecutive. The columns of a table without a header are not.
+--- Checks that most neighbouring numbers are consecutive. This distinguishes a grid from a table without a header,
+--- in which neighbouring cells hold unrelated numbers.
 local function is_consecutive(drawn, from, kinds)
     local near, far, widest = 0, 0, 0
     for _, line in ipairs(drawn) do

@@ -75,7 +75,7 @@ local function other_event(crowd, event)
     return other
 end
 
--- Picks an occupied seat whose order was made by a random customer. Returns nil if a few tries find none.
+-- Picks an occupied seat that belongs to one of the simulated customers. Returns nil if a few tries find none.
 local function pick_occupied_seat(crowd, event)
     for _ = 1, #event.seats > 0 and 8 or 0 do
         local seat = crowd.random:pick(event.seats)

@@ -213,6 +213,7 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
     return rv;
 }
 
+/* Finishes stopping the cluster after a failed start, once the transport has closed. */
 static void closed_after_error(void *arg)
 {
     struct cluster *c = arg;

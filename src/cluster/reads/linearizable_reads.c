@@ -25,6 +25,8 @@
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads_state.h"
 
+/* Sends the current round number to each voter that has not echoed it yet. Echoes from a majority
+ * prove that this node is still the leader. */
 static void send_round(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;

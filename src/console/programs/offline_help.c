@@ -87,7 +87,7 @@ struct helper_call {
     struct error *e;
 };
 
-static void push_file(lua_State *L, const char *key, const char *name)
+static void set_file_field(lua_State *L, const char *key, const char *name)
 {
     const struct embed_file *file = embed_find(name);
     lua_pushlstring(L, file->text, file->len);
@@ -104,8 +104,8 @@ static void push_source(lua_State *L, const struct helper_call *c)
     lua_codecs_open(L);
     lua_setfield(L, -2, "codecs");
     lua_newtable(L);
-    push_file(L, "help", "commands/node/help");
-    push_file(L, "complete", "commands/node/complete");
+    set_file_field(L, "help", "commands/node/help");
+    set_file_field(L, "complete", "commands/node/complete");
     lua_setfield(L, -2, "files");
 }
 

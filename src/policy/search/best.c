@@ -104,7 +104,8 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
-/* Determines which kinds of rules apply, and pushes the ask for `seat` rules if there are any. */
+/* Determines which kinds of rules apply. If there are `seat` rules, it pushes their `ask` argument,
+ * the Lua object that describes the request. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;

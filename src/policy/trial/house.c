@@ -302,6 +302,7 @@ static int push_response(lua_State *L, const struct policy_response *a)
     return 6;
 }
 
+/* Implements store:run(), which parses a command and evaluates it against the test store. */
 static int store_run(lua_State *L)
 {
     struct store_box *b = store_check_box(L);

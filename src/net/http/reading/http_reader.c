@@ -27,10 +27,10 @@ enum byte_class {
     C_HEX,   /* Hexadecimal digits, allowed in names, targets and chunk sizes. */
     C_WORD,  /* Allowed in names and targets. */
     C_MARK,  /* Allowed in names but not in targets. */
-    C_PATH,  /* Allowed in targets but not in names. */
-    C_COLON, /* Allowed in targets. Ends a header name. */
-    C_SEMI,  /* Allowed in targets. Ends a chunk size. */
-    C_EQUAL, /* Allowed in targets. Ends the name of a chunk extension. */
+    C_PATH,  /* Allowed in URLs but not in names. */
+    C_COLON, /* Allowed in URLs. Ends a header name. */
+    C_SEMI,  /* Allowed in URLs. Ends a chunk size. */
+    C_EQUAL, /* Allowed in URLs. Ends the name of a chunk extension. */
     C_QUOTE,
     C_ESCAPE,
     C_TEXT, /* Allowed only in header values. Includes every byte above 0x7f. */
