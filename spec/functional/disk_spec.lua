@@ -132,7 +132,7 @@ describe("a failing disk", function()
             return not order and why:match("^NOSPACE ")
         end)
         local _, why = book(i)
-        assert.matches("^NOSPACE the disks? of [%w ]+ full; reads go on", why)
+        assert.matches("^NOSPACE the [%w' ]*disk[%w ]* full; reads still work", why)
         -- Local and linearizable reads still work on every node.
         for k = 1, 3 do
             assert.is_truthy(c:must(k, "seats", "1").counts)
