@@ -46,12 +46,11 @@ void monitoring_ready(struct http_exchange *x)
         cluster_status(c, &st);
         if (st.waiting[0] != 0) {
             put_reason(&reasons, st.waiting);
-        } else if (cluster_local_ready(c, &e) != 0) {
+        } else if (cluster_local_ready(c, &e) != 0 ||
+                   (st.leader[0] != 0 && cluster_check_current(c, &e) != 0)) {
             put_reason(&reasons, e.message);
         } else if (st.leader[0] == 0) {
             put_reason(&reasons, "no leader: a majority of voters is not responding");
-        } else if (cluster_check_current(c, &e) != 0) {
-            put_reason(&reasons, e.message);
         }
         if (cluster_draining(c)) {
             put_reason(&reasons, "this node is draining before a restart");
