@@ -283,7 +283,9 @@ struct span store_name(const struct store *s, uint32_t id);
 struct span store_record(const struct store *s, struct span name);
 /* The name of the record that holds the cluster's feature level (see feature.h). Without that
  * record, the level is 1. */
-#define FEATURE_RECORD "feature-level"
+#define FEATURE_RECORD           "feature-level"
+/* The feature level from which typed order fields, the ledger, plugins and jobs may be written. */
+#define LEVEL_ORDERS_AND_PLUGINS 3
 uint32_t store_feature_level(const struct store *s);
 
 struct store_stats {

@@ -3,6 +3,7 @@
  *
  * Level 1 (version 0.1.0) is the original format.
  * Level 2 (version 0.2.0) adds the effects "chart remove", "event rechart" and "give".
+ * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
  * write the new format only once cluster_feature_level() has reached that level. During a rolling
@@ -12,7 +13,7 @@
 
 #include <stdint.h>
 
-#define FEATURE_LEVEL 2
+#define FEATURE_LEVEL 3
 
 struct cluster;
 
