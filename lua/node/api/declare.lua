@@ -1,0 +1,43 @@
+--- The functions with which the files in types/ declare response types.
+
+---@class ApiType
+---@field name string
+---@field section string The heading under which the manual lists the type.
+---@field description string
+---@field is? string For an alias, the type expression that it stands for. See schema.lua for the syntax.
+---@field extends? string An earlier object type whose fields this one also has.
+---@field fields? string[][] For an object, { name, type expression, meaning }. A name that ends in "?" is optional,
+--- and one that ends in "*" stands for all fields with that prefix.
+
+local M = {}
+
+--- The types that have been declared, in order.
+---@type ApiType[]
+M.types = {}
+
+local types, section = M.types, nil
+
+--- Sets the heading under which the manual lists the types that follow.
+---@param heading string
+function M.section(heading) section = heading end
+
+--- Declares a name for a type expression.
+function M.alias(name, expression, description)
+    types[#types + 1] = { name = name, section = section, description = description, is = expression }
+end
+
+--- Declares an object type.
+function M.object(name, description, fields)
+    types[#types + 1] = { name = name, section = section, description = description, fields = fields,
+        extends = fields.extends }
+end
+
+-- These fields occur in many types.
+M.INDEX = { "index?", "integer", "The log index of the state that the response shows. Omitted inside lists." }
+M.EVENT = { "event", "string", "The event's ID." }
+M.CHART = { "chart", "string", "The chart's ID." }
+M.CUSTOMER = { "customer", "string", "The customer's ID." }
+M.CATEGORY = { "category", "string", "The price category." }
+M.MESSAGE = { "message", "string", "A summary for the operator, including any next step." }
+
+return M

@@ -1,0 +1,42 @@
+--- The response types for errors, lists and dry runs.
+local declare = require "node.api.declare"
+local section, object = declare.section, declare.object
+
+section "Common types"
+
+object("Problem", "An error over HTTP, in the format of RFC 9457. It never identifies another customer.", {
+    { "type", "string", "`/errors/` followed by the code." },
+    { "title", "string", "A general description of the code." },
+    { "status", "integer", "The HTTP status." },
+    { "detail", "string", "What went wrong, for people. The wording may change." },
+    { "code", "ErrorCode", "The error code, for programs." },
+    { "hint?", "string", "What to do next, for people." },
+    { "seat?", "string", "The label of the seat or area that caused the error." },
+    { "rule?", "string", "The name of the rule that rejected the request." },
+    { "policy?", "integer", "The version of the policy that rejected the request." },
+    { "free_nearby?", "string[]", "Free seats near the requested ones, with `TAKEN`." },
+    { "possible?", "string[]", "Seats that all rules would allow, such as `G2` or `G2=child`." },
+    { "alternative?", "any", "The suggested seats as the command or rule reported them, usually a list of labels." },
+})
+
+object("More", "The last element of a list that was cut off, which happens after 1,000 elements.", {
+    { "more", "true", "Marks this element." },
+    { "next", "string", "The command that continues the list, such as `orders --after 7H2K`." },
+})
+
+object("DryRun", "The fields that `--dry-run` adds to the response of a command.", {
+    { "dry_run", "true", "Nothing was changed." },
+    { "rules", "RuleResult[]", "The result of each rule that was checked." },
+    { "answer?", "any", "The command's response, if it is not an object." },
+})
+
+object("RuleResult", "The result of one rule in a dry run.", {
+    { "rule", "string", "The rule's name." },
+    { "event", "string", "The event for which the rule was checked." },
+    { "ok", "boolean", "Whether the rule allows the request." },
+    { "code?", "ErrorCode", "The code with which the rule rejected the request." },
+    { "message?", "string", "Why the rule rejected the request." },
+    { "exempt?", "string", "The role that exempts the user from the rule." },
+})
+
+return true

@@ -1,0 +1,213 @@
+--- The response types for events, seats, prices and seating charts.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+local INDEX = declare.INDEX
+local EVENT = declare.EVENT
+local CHART = declare.CHART
+local CATEGORY = declare.CATEGORY
+
+section "Events and seats"
+
+alias("SeatStatus", "'free'|'held'|'booked'|'blocked'", "The status of a seat at one event.")
+
+object("Event", "An event.", {
+    EVENT,
+    { "status", "'open'|'closed'", "Whether the event is on sale." },
+    { "chart?", "string", "The ID of the event's seating chart." },
+    { "ruleset?", "string|null", "The event's ruleset, or null for the policy's main rules." },
+    { "currency?", "string|null", "The ISO 4217 code, or null if it is not set yet." },
+    { "attributes", "table<string, any>", "The JSON object that was stored with the event." },
+    { "starts_at?", "time", "The attribute `start`. Omitted if the event has no valid one." },
+    { "time_zone?", "string", "The time zone of `starts_at`. Omitted if neither the event nor the venue has one." },
+    { "utc_offset_ms?", "integer", "The offset of `time_zone` at `starts_at`. It is positive east of UTC." },
+    { "counts", "Counts", "The numbered seats by status." },
+    { "area_counts?", "AreaCounts", "The places in all general admission areas. Only if the event has areas." },
+    { "seats?", "integer", "The number of numbered seats. Only from `event`." },
+    { "categories?", "string[]", "The price categories. Only from `event`." },
+    { "areas?", "Area[]", "The general admission areas. Only from `event`." },
+    { "notes?", "string[]", "Doubts about how the plan was read. Only from `add-event` with a plan." },
+    INDEX,
+})
+
+alias("Events", "(Event|More)[]", "A list of events.")
+
+local FREE = { "free", "integer", "The number that are free." }
+local HELD = { "held", "integer", "The number that are held." }
+local BOOKED = { "booked", "integer", "The number that are booked." }
+
+object("Counts", "The numbered seats of an event, by status.", {
+    FREE, HELD, BOOKED, { "blocked", "integer", "The number that are blocked." },
+})
+
+object("AreaCounts", "The places in an event's general admission areas, by status.", { FREE, HELD, BOOKED })
+
+object("AreaLayout", "A general admission area, which has a capacity instead of numbered seats.", {
+    { "area", "string", "The area's label." },
+    CATEGORY,
+    { "capacity", "integer", "The number of places." },
+})
+
+object("Area", "A general admission area at one event.", {
+    extends = "AreaLayout",
+    { "free", "integer", "The number of free places. It is negative if the area is overbooked." },
+    { "held", "integer", "The number of held places." },
+    { "booked", "integer", "The number of booked places." },
+})
+
+object("EventRemoved", "The result of removing an event.", {
+    EVENT,
+    { "removed", "boolean", "False if the command must be repeated to finish." },
+    { "cancelled?", "integer", "The number of orders that were cancelled." },
+    { "next?", "string", "The command that continues the removal." },
+    INDEX,
+})
+
+object("ChartChange", "What would happen to an event's taken seats with another chart. Only from a dry run.", {
+    EVENT,
+    { "chart", "string", "The new chart's ID." },
+    { "seats", "SeatMapping", "The effect on held, booked and blocked seats." },
+    INDEX,
+})
+
+object("SeatMapping", "How the taken seats of one chart map to another.", {
+    { "kept", "integer", "The number of seats that stay as they are." },
+    { "moved", "MappedSeat[]", "Seats that are in a different row or section of the new chart." },
+    { "renamed", "MappedSeat[]", "Seats that have a different label in the new chart." },
+    { "lost", "MappedSeat[]", "Seats that the new chart lacks." },
+})
+
+object("MappedSeat", "A taken seat that a change of chart affects.", {
+    { "seat", "string", "The label in the old chart." },
+    { "to?", "string", "The label in the new chart." },
+    { "order?", "string", "The order that has the seat. Omitted for a blocked seat." },
+    { "customer?", "string", "That order's customer." },
+})
+
+object("Seats", "The status of the seats of an event.", {
+    EVENT,
+    { "counts", "Counts", "The numbered seats by status." },
+    { "taken", "table<string, 'held'|'booked'|'blocked'>", "The status of each seat that is not free, by label." },
+    { "areas?", "Area[]", "The general admission areas, if there are any." },
+    { "own?", "string[]", "The labels of the customer's seats. Only with `--customer`." },
+    { "rows?", "SeatRow[]", "Every seat, row by row. Only with `--full`." },
+    { "index", "integer", "The log index of the state that the response shows." },
+})
+
+local ROW = { "row", "string", "The row's name." }
+local SECTION = { "section", "string", "The name of the row's section." }
+local LABEL = { "seat", "string", "The seat's label." }
+local ALIAS = { "alias?", "string", "A second name for the seat, such as its ID in another system." }
+
+object("SeatRow", "A row of seats at one event.", {
+    ROW, SECTION, { "seats", "RowSeat[]", "The seats in physical order." },
+})
+
+object("SeatFeatures", "The position and features of a seat. Flags that are false are omitted.", {
+    { "category?", "string", "The price category." },
+    { "x?", "number", "The horizontal position, if the chart has coordinates." },
+    { "y?", "number", "The vertical position, if the chart has coordinates." },
+    { "table?", "string", "The name of the table that the seat belongs to." },
+    { "accessible?", "boolean", "The seat is a wheelchair place." },
+    { "companion?", "boolean", "The seat is for the companion of a wheelchair user." },
+    { "restricted?", "boolean", "The seat has a restricted view." },
+    { "aisle_after?", "boolean", "An aisle separates the seat from the next one." },
+})
+
+object("RowSeat", "A seat at one event.", {
+    extends = "SeatFeatures", LABEL, { "status", "SeatStatus", "The seat's status." }, ALIAS,
+})
+
+object("Changes", "The changes that one log entry made to the seats of an event.", {
+    EVENT,
+    { "index", "integer", "The index of the log entry." },
+    { "changes", "SeatChange[]", "The seats and areas that changed." },
+    { "removed?", "boolean", "True if the event was removed. This is the last message." },
+})
+
+object("SeatChange", "A change to one seat, or to places in an area.", {
+    { "seat?", "string", "The seat's label. Only for a seat." },
+    { "area?", "string", "The area's label. Only for an area." },
+    { "status", "SeatStatus", "The new status." },
+    { "count?", "integer", "The number of places that changed. Only for an area." },
+    { "was?", "SeatStatus", "The previous status of these places. Only for an area." },
+})
+
+object("Blocked", "The result of blocking or unblocking seats.", {
+    EVENT,
+    { "seats", "Seat[]", "The seats." },
+    { "status", "'blocked'|'free'", "Their new status." },
+    { "reason?", "string", "The reason that was given." },
+    INDEX,
+})
+
+object("PriceList", "The prices of an event.", {
+    EVENT,
+    { "currency", "string|null", "The ISO 4217 code, or null if it is not set yet." },
+    { "currency_exponent?", "integer", "The currency's decimal places in ISO 4217. Omitted without a currency." },
+    { "prices", "TicketPrice[]", "One price for each category and ticket type. Empty if the policy sets no prices." },
+    { "charges", "Charge[]", "The fees, taxes and discounts." },
+})
+
+object("Prices", "The prices of an event at one log index.", {
+    extends = "PriceList", { "index", "integer", "The log index of the state that the response shows." },
+})
+
+object("TicketPrice", "The price of one ticket.", {
+    CATEGORY,
+    { "type", "string|null", "The ticket type, or null for the standard ticket." },
+    { "price", "money", "The price without charges." },
+})
+
+object("Charge", "A fee, tax or discount. It has either a `price` or a `percent`.", {
+    { "text", "string", "The charge's name." },
+    { "per", "'ticket'|'order'", "What the charge is applied to." },
+    { "price?", "money", "A fixed amount. It is negative for a discount." },
+    { "percent?", "number", "A percentage of the tickets and the preceding charges." },
+    { "included?", "boolean", "True if the charge is already part of the ticket prices." },
+    { "refundable", "boolean", "False if the charge is kept when the order is cancelled." },
+})
+
+section "Seating charts"
+
+object("Chart", "A summary of a seating chart.", {
+    CHART,
+    { "seats", "integer", "The number of numbered seats." },
+    { "rows?", "integer", "The number of rows." },
+    { "areas?", "integer", "The number of general admission areas." },
+    { "categories?", "string[]", "The price categories." },
+    { "notes?", "string[]", "Remarks about how the plan was read. Only from `add-chart`." },
+    { "plan?", "Plan", "Every seat. Only from `add-chart --full`." },
+    INDEX,
+})
+
+alias("Charts", "(Chart|More)[]", "A list of seating charts.")
+
+object("ChartRemoved", "The result of removing a chart.", {
+    CHART, { "removed", "true", "The chart was removed." }, INDEX,
+})
+
+object("Plan", "A complete seating chart, in a form that `add-chart` accepts.", {
+    { "sections", "PlanSection[]", "The sections with numbered seats." },
+    { "areas", "PlanArea[]", "The general admission areas." },
+    INDEX,
+})
+
+object("PlanSection", "A section of a plan.", {
+    { "name?", "string", "The section's name." },
+    { "rows", "PlanRow[]", "The rows, from front to back." },
+})
+
+object("PlanRow", "A row of a plan.", {
+    { "name", "string", "The row's name." },
+    { "seats", "PlanSeat[]", "The seats in physical order." },
+})
+
+object("PlanSeat", "A seat of a plan.", { extends = "SeatFeatures", { "label", "string", "The seat's label." }, ALIAS })
+
+object("PlanArea", "A general admission area of a plan.", {
+    { "name", "string", "The area's label." },
+    CATEGORY,
+    { "capacity", "integer", "The number of places." },
+})
+
+return true

@@ -1,0 +1,223 @@
+--- The response types for scripts, sessions, batches, the shop, webhooks and the classic commands.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+local INDEX = declare.INDEX
+local ROW = { "row", "string", "The row's name." }
+local SECTION = { "section", "string", "The name of the row's section." }
+local LABEL = { "seat", "string", "The seat's label." }
+
+section "Scripts and sessions"
+
+alias("AccessLevel", "'public'|'client'|'operator'|'admin'", "An access level. Each includes the ones before it.")
+
+object("User", "The user of a connection.", {
+    { "name", "string", "The user's name. It is empty without authentication." },
+    { "access", "AccessLevel", "The user's access level." },
+    { "roles?", "string[]", "The user's roles, which rules can exempt." },
+})
+
+alias("Profile", "table<string, any>", "A profile of config.lua. The configuration reference describes its keys.")
+
+object("Script", "A node script. Only `script`, `state`, `hooks` and `last_error` are set if it failed to load.", {
+    { "script", "string", "The script's path." },
+    { "state", "'running'|'failed'", "Whether it loaded." },
+    { "hooks", "integer", "The number of its hooks and timers." },
+    { "checks?", "integer", "The number of checks that it adds to `doctor`." },
+    { "commands?", "string[]", "The commands that it defines." },
+    { "memory?", "integer", "The memory that it uses, in bytes." },
+    { "loaded?", "time", "When it was loaded." },
+    { "errors?", "integer", "The number of errors since then." },
+    { "last_error?", "string", "The most recent error." },
+})
+
+object("Hook", "A hook or timer of a node script.", {
+    { "hook", "string", "The name of the hook, or the timer." },
+    { "at", "string", "The file and line that registered it." },
+    { "where", "'leader'|'each'", "Whether it runs only on the leader or on each node." },
+    { "calls", "integer", "The number of calls." },
+    { "errors", "integer", "The number of calls that failed." },
+    { "queued", "integer", "The number of events that are waiting for it." },
+    { "missed", "integer", "The number of events that it did not receive." },
+    { "skipped", "integer", "The number of timer runs that were skipped because the previous run had not finished." },
+    { "last_error?", "string", "The most recent error." },
+})
+
+object("Task", "A running script, statement, node command or hook.", {
+    { "id", "integer", "The task's ID, for `kill`." },
+    { "name", "string", "What the task runs." },
+    { "user", "string", "The user who started it." },
+    { "state", "'ready'|'running'|'calling'|'sleeping'|'blocked'|'done'", "What it is doing." },
+    { "age_ms", "integer", "The time since it started." },
+    { "instructions", "integer", "The number of Lua instructions that it has executed." },
+    { "memory", "integer", "The memory that its Lua state uses, in bytes." },
+})
+
+object("Killed", "The result of `kill`.", { { "killed", "integer", "The ID of the task that was stopped." } })
+
+object("Command", "The definition of a command.", {
+    { "name", "string", "The command's name." },
+    { "aliases", "string[]", "Its other names." },
+    { "kind", "'transaction'|'node'", "Whether it uses the replicated state or runs on the node that receives it." },
+    { "group", "string", "The group under which `help` lists it." },
+    { "access", "AccessLevel", "The access level that it needs." },
+    { "read?", "'local'|'linearizable'", "The default consistency, if the command only reads." },
+    { "summary", "string", "A description in one line." },
+    { "description?", "string", "The full description." },
+    { "usage", "string", "Its syntax on the command line." },
+    { "example", "string", "An example command line." },
+    { "args", "Argument[]", "Its positional arguments, followed by its options." },
+    { "response?", "string", "The type of its response, such as `Order`." },
+    { "errors", "table<string, string>", "For each error code, when the command returns it." },
+    { "since?", "string", "The version of Usher that introduced it." },
+    { "console_only?", "boolean", "True if it needs a terminal." },
+})
+
+object("Argument", "An argument or option of a command.", {
+    { "name", "string", "The argument's name." },
+    { "type", "string", "Its type, such as `event`, `seat` or `duration`." },
+    { "option", "boolean", "True if it is written as `--name`." },
+    { "required", "boolean", "Whether it must be given." },
+    { "many", "boolean", "Whether it accepts several values." },
+    { "value", "string", "Its placeholder in the usage." },
+    { "choices?", "string[]", "The allowed values." },
+    { "default?", "string", "The default value." },
+    { "complete?", "boolean", "True if it has its own completion function." },
+    { "help?", "string", "What it means." },
+})
+
+object("Completions", "The ways to continue a console line.", {
+    { "from", "integer", "The byte offset of the word that is being completed." },
+    { "items", "Completion[]", "The candidates." },
+    { "hint?", "string", "A description of the argument that is expected." },
+})
+
+object("Completion", "One candidate for Tab completion.", {
+    { "text", "string", "The whole word." },
+    { "help?", "string", "A short description." },
+    { "open?", "boolean", "True if more must be typed, as after `FLOOR*`." },
+})
+
+section "Batches"
+
+object("BatchRequest", "One request in the body of `POST /v1/batch`.", {
+    { "command", "string", "The command's name." },
+    { "arguments?", "table<string, any>", "Its arguments, by name." },
+    { "key?", "string", "An idempotency key for this request." },
+})
+
+object("BatchAnswer", "The result of one request of a batch.", {
+    { "status", "integer", "The HTTP status that the request would have had alone." },
+    { "answer?", "any", "The command's response, if it succeeded." },
+    { "problem?", "Problem", "The error, if it failed." },
+})
+
+section "Shop"
+
+object("ShopSettings", "The settings that the shop's page needs.", {
+    { "name", "string|null", "The shop's name." },
+    { "logo", "string|null", "The URL of its logo." },
+    { "imprint", "string|null", "The URL of its legal notice." },
+    { "checkout", "string|null", "The URL at which buyers pay, or null if they pay at the door." },
+    { "languages", "string[]", "The languages that the page offers." },
+    { "time_zone", "string", "The time zone for events that do not name one." },
+    { "staff", "string", "The path of the staff page." },
+    { "nodes", "string[]", "The URLs of the other nodes, for failover. Empty behind a proxy." },
+})
+
+object("ShopEvent", "An event with its prices.", {
+    extends = "Event", { "prices", "PriceList|null", "The event's prices." },
+})
+
+object("Layout", "The seating chart of an event, for drawing. Coordinates are scaled so that a seat is 1 wide.", {
+    { "rows", "LayoutRow[]", "The rows." },
+    { "areas", "AreaLayout[]", "The general admission areas." },
+    { "coordinates", "boolean", "Whether the chart has its own coordinates." },
+})
+
+object("LayoutRow", "A row of a layout.", {
+    ROW, SECTION, { "seats", "LayoutSeat[]", "The seats in physical order." },
+})
+
+object("LayoutSeat", "A seat of a layout.", { extends = "SeatFeatures", LABEL })
+
+object("GuestOrder", "An order of the guest who sent the request.", {
+    extends = "Order", { "mine", "true", "The order belongs to this guest." },
+})
+
+object("Contact", "A guest's contact details, as sent in a request. They become the order's metadata.", {
+    { "name", "string", "The buyer's name." },
+    { "email", "string", "The buyer's email address." },
+    { "consent", "true", "The buyer agrees that these details are stored." },
+    { "language?", "string", "The buyer's language, such as `en` or `pt-BR`." },
+})
+
+object("GuestKey", "The secret that identifies a guest.", {
+    { "key", "string", "The key. Anyone who has it can change the guest's orders." },
+})
+
+object("GuestKeyAccepted", "The result of sending a guest key.", { { "key", "true", "The cookie was set." } })
+
+section "Webhooks"
+
+object("Webhook", "The delivery status of a webhook.", {
+    { "webhook", "string", "The webhook's name." },
+    { "url", "string", "The receiver's URL." },
+    { "state", "'new'|'sending'|'failing'|'ended'", "The status. `ended` means that the receiver returned 410." },
+    { "waiting", "integer", "The number of undelivered messages." },
+    { "since?", "time", "Since when messages have been waiting." },
+    { "last?", "string", "The result of the last attempt, such as `503`." },
+    { "last_at?", "time", "The time of the last attempt." },
+    { "next?", "time", "The time of the next attempt." },
+})
+
+object("WebhookTest", "The result of a test message.", {
+    { "webhook", "string", "The webhook's name." },
+    { "status", "integer", "The receiver's HTTP status." },
+    { "ms", "integer", "How long the request took." },
+})
+
+object("WebhookOrder", "The `data` of a webhook message about an order.", {
+    extends = "Order", { "freed?", "Seat[]", "The seats that the order gave up, if it kept others." },
+})
+
+object("WebhookMissed", "The `data` of a message which reports that messages were dropped.", {
+    { "after", "integer", "The log index after which messages are missing." },
+    { "index", "integer", "The log index up to which messages are missing." },
+    { "events", "string[]|null", "The events that changed and must be read again. Null means all events." },
+})
+
+object("WebhookPing", "The `data` of a test message.", { { "webhook", "string", "The webhook's name." } })
+
+section "Classic commands"
+
+object("Showtime", "An event, as `get-showtimes` lists it.", {
+    { "id", "string", "The event's ID." },
+    { "movie?", "any", "The attribute `title`." },
+    { "time?", "any", "The attribute `time`." },
+    { "theater?", "any", "The attribute `theater`." },
+    { "free", "integer", "The number of free seats." },
+    { "reserved", "integer", "The number of held and booked seats." },
+})
+
+object("ShowtimeState", "The taken seats of an event, as `get-state` lists them.", {
+    { "showtime", "string", "The event's ID." },
+    { "reservedSeats", "table<string, SeatStatus>", "The status of each seat that is not free, by label." },
+    { "free", "integer", "The number of free seats." },
+    INDEX,
+})
+
+object("ClassicStatus", "A node's status with the classic field names.", {
+    { "self", "string", "The node's address." },
+    { "state", "NodeRole", "Its role." },
+    { "leader", "string", "The leader's address." },
+    { "raft_term", "integer", "The current Raft term." },
+    { "commit_idx", "integer", "The index of the newest committed log entry." },
+    { "last_applied", "integer", "The index of the newest applied log entry." },
+    { "log_len", "integer", "The index of the newest entry in the log." },
+    { "uptime", "integer", "The seconds since the node started." },
+    { "version", "string", "The version of Usher." },
+    { "partner_nodes_count", "integer", "The number of other members." },
+    { "partner_node_status_server_*", "integer", "For each other member's address: 2 if it is reachable, else 0." },
+})
+
+return true

@@ -1,0 +1,152 @@
+--- The response types for orders, waiting lists and check-ins.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+local INDEX = declare.INDEX
+local EVENT = declare.EVENT
+local CUSTOMER = declare.CUSTOMER
+
+section "Orders"
+
+alias("OrderStatus", "'held'|'booked'|'released'|'cancelled'|'expired'",
+    "The status of an order. Only held and booked orders occupy seats.")
+
+object("OrderSummary", "The fields of an order that do not identify its customer.", {
+    { "order", "string", "The order's ID. It cannot be guessed, so treat it as a secret." },
+    { "status", "OrderStatus", "The order's status." },
+    { "expires_at", "time|null", "When the hold expires. Null if the order is not a hold." },
+    { "seats", "Seat[]", "The order's seats." },
+    { "lines", "Line[]", "The tickets, followed by fees, taxes and discounts. Their totals add up to `price`." },
+    { "price", "money", "The total price." },
+    { "currency", "string|null", "The ISO 4217 code, or null if the event has no currency." },
+    INDEX,
+})
+
+object("Order", "A hold or a booking.", {
+    extends = "OrderSummary",
+    CUSTOMER,
+    { "metadata?", "any", "The JSON object that was stored with the order, unchanged, or null." },
+    { "booked_at?", "time", "When the order was booked. A cancelled order keeps it if there was a refund. For an order "
+        .. "that version 0.1.0 changed last, it is the time of that change." },
+    { "refunds?", "Refund[]", "The refunds of a booking, one for each cancellation." },
+    { "already?", "boolean", "True if the request changed nothing because the order was already in that state." },
+    { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
+    { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
+})
+
+object("Seat", "A seat, or several places in a general admission area.", {
+    { "event", "string|null", "The event's ID, or null if the event was removed." },
+    { "seat", "string|null", "The label of the seat or area, or null if the event was removed." },
+    { "count?", "integer", "The number of places. Only for an area." },
+    { "type?", "string", "The ticket type, such as `child`." },
+})
+
+object("Line", "A line of an order: tickets with the same event, category, type and price, or one charge.", {
+    { "event", "string|null", "The event's ID, or null if the event was removed." },
+    { "category?", "string", "The price category. Only for tickets." },
+    { "type?", "string", "The ticket type." },
+    { "text?", "string", "The name of a fee, tax or discount. If the policy has overridden the order's price, the last "
+        .. "line is called `adjustment` and holds the difference." },
+    { "count", "integer", "The quantity." },
+    { "price", "money", "The price of one." },
+    { "total", "money", "The amount that the line adds to the order's price." },
+    { "included?", "money", "An amount that is already part of the price, such as included VAT." },
+    { "refundable?", "boolean", "False if the charge is kept when the order is cancelled." },
+})
+
+object("Refund", "The money that is due to the customer after one cancellation.", {
+    { "at", "time", "When the seats were cancelled." },
+    { "price", "money", "The amount to refund." },
+    { "kept?", "money", "The charges that are not refunded." },
+    { "seats?", "Seat[]", "The cancelled seats. Only if the order kept other seats." },
+})
+
+object("Basket", "Several orders that were confirmed together.", {
+    { "orders", "Order[]", "The orders, in the order of the request." },
+    { "price", "money", "Their total price." },
+    { "already?", "boolean", "True if all of them were already booked." },
+    INDEX,
+})
+
+alias("Confirmed", "Order|Basket", "One order, or a basket if several orders were confirmed.")
+
+object("OrderPair", "The two orders that a command changed.", { { "orders", "Order[]", "Exactly two orders." }, INDEX })
+
+alias("Orders", "(Order|More)[]", "A list of orders.")
+
+object("Explanation", "The policy versions and rules behind an order.", {
+    { "order", "string", "The order's ID." },
+    { "status", "OrderStatus", "The order's status." },
+    { "price", "money", "The total price." },
+    { "currency?", "string", "The ISO 4217 code." },
+    { "judged", "boolean", "False if a command of the policy took the seats without checking the rules." },
+    { "policy", "GrantingPolicy", "The policy that granted the seats." },
+    { "first_held_at?", "time", "When the seats were first held." },
+    { "changed_at", "time", "When the order last changed." },
+    { "changed_index", "integer", "The log index of the last change." },
+    { "changed_policy?", "integer", "The policy version that was active at the last change, if it is still known." },
+    { "current_policy", "integer", "The policy version that is active now." },
+    { "current_rules", "EventRules[]", "The current rules for each event of the order." },
+    INDEX,
+})
+
+object("GrantingPolicy", "The policy version that granted an order its seats.", {
+    { "version?", "integer", "The version number. 0 is the default policy." },
+    { "time?", "time", "When it was deployed, if it is still stored." },
+    { "author?", "string", "Who deployed it, if it is still stored." },
+    { "sha256?", "string", "The hash of its bundle, if it is still stored." },
+})
+
+object("EventRules", "The rules and time limits that apply to an event.", {
+    EVENT,
+    { "ruleset", "string|null", "The event's ruleset, or null for the policy's main rules." },
+    { "missing?", "boolean", "True if the active policy lacks that ruleset. The remaining fields are then omitted." },
+    { "rules?", "string[]", "The names of the rules." },
+    { "hold_ttl_ms?", "integer", "The default duration of a hold." },
+    { "hold_max_ms?", "integer", "The longest total duration of a hold." },
+    { "wait_ttl_ms?", "integer", "The duration of a hold that the waiting list offers." },
+})
+
+object("Forgotten", "The result of anonymizing a customer.", {
+    { "forgotten", "true", "The customer was anonymized." },
+    { "customer", "string", "The random ID that replaces the customer's ID." },
+    INDEX,
+})
+
+object("Wait", "A customer's position on a waiting list.", {
+    EVENT,
+    CUSTOMER,
+    { "count?", "integer", "The number of seats wanted, including those with a ticket type." },
+    { "category?", "string", "The category wanted." },
+    { "tickets?", "table<string, integer>", "The number of seats wanted for each ticket type." },
+    { "place?", "integer", "The position in line, starting at 1. From `wait`, 1001 means 1001 or further back." },
+    { "since?", "time", "When the customer joined." },
+    { "waiting?", "boolean", "False if the customer is no longer on the list." },
+    { "already?", "boolean", "True if the customer was already on the list." },
+    INDEX,
+})
+
+alias("Waits", "(Wait|More)[]", "A waiting list.")
+
+object("Admission", "The check-in status of an order at one event.", {
+    { "order", "string", "The order's ID." },
+    EVENT,
+    CUSTOMER,
+    { "places", "integer", "The number of tickets that the order has for the event." },
+    { "admitted", "integer", "The number of those that are checked in." },
+    { "seats", "AdmittedSeat[]", "The status of each ticket." },
+    INDEX,
+})
+
+object("AdmittedSeat", "The check-in status of a seat, or of places in an area.", {
+    { "seat", "string", "The label of the seat or area." },
+    { "type?", "string", "The ticket type." },
+    { "category?", "string", "The price category." },
+    { "count?", "integer", "The number of places. Only for an area." },
+    { "admitted", "integer", "The number of people who are checked in." },
+    { "admitted_at?", "time", "The time of the last check-in." },
+    { "door?", "string", "The entrance of the last check-in." },
+})
+
+alias("Admissions", "(Admission|More)[]", "A list of check-ins.")
+
+return true
