@@ -1,0 +1,103 @@
+/* The ledger records every sale, payment and refund from feature level 3 on.
+ *
+ * Entries are immutable and numbered from 1 in the order in which they were written. They contain
+ * no personal data and no pointers to other objects, so they outlive their orders and events. All
+ * amounts are in minor currency units. Entries are written with EFFECT_LEDGER (effect.h).
+ *
+ * Invariants (store_check() verifies them)
+ *   L1 An entry's account equals the account of the order's previous entry plus this entry.
+ *   L2 No order refunds, owes or transfers more of a payment than it has received of that payment.
+ *   L3 A transfer is two adjacent entries that cancel out, so the parts add up to the whole.
+ *   L4 All amounts of an order are in one currency.
+ *   L5 Every order refers to its newest entry. */
+#ifndef USHER_STORE_LEDGER_H
+#define USHER_STORE_LEDGER_H
+
+#include "store/store.h"
+
+/* These numbers are stored, so they must never change. */
+enum ledger_kind {
+    LEDGER_SALE,         /* Tickets were sold, changed or cancelled, and no money moved. */
+    LEDGER_PAYMENT,      /* The venue received `amount`. The entry may also record a sale. */
+    LEDGER_REFUND_OWED,  /* The venue owes the customer `amount`. No money has moved yet. */
+    LEDGER_REFUND,       /* The venue paid `amount` back. This settles owed refunds first. */
+    LEDGER_TRANSFER_OUT, /* `amount` moved to `other_order`, which was split off this order. */
+    LEDGER_TRANSFER_IN,  /* `amount` came from `other_order`. */
+    LEDGER_KINDS
+};
+
+/* The method of a payment whose details the client did not give. */
+#define LEDGER_ELSEWHERE "elsewhere"
+
+/* The running totals of one order. None is negative. */
+struct account {
+    int64_t paid;     /* Payments and transfers, less the refunds that are owed or made. */
+    int64_t refunded; /* Refunds that were made. */
+    int64_t owed;     /* Refunds that are owed and not yet made. */
+    int64_t kept;     /* Non-refundable charges of cancelled tickets, which are part of `paid`. */
+    bool elsewhere;   /* The client handles the money itself, also when the price changes. */
+};
+
+/* A decoded entry. Its spans are valid until the next write to the store. */
+struct ledger_entry {
+    uint32_t serial;
+    uint32_t previous; /* The order's previous entry, or 0. */
+    /* The payment that a refund returns or a transfer moves. For a payment, its own serial. */
+    uint32_t payment;
+    enum ledger_kind kind;
+    /* When the sale or payment happened. For an imported booking, or one from before feature level
+     * 3, it is the booking time, so entries are only mostly sorted by it. */
+    uint64_t time_ms;
+    uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
+    uint64_t order_serial; /* Tells apart orders that had the same ID at different times. */
+    int64_t amount;        /* Positive, except that it is 0 for LEDGER_SALE. */
+    /* The change in what the order has earned, which is negative for a cancellation. It is the sum
+     * of the lines plus the change in charges, discounts and adjustments. */
+    int64_t sold;
+    struct account account; /* The order's totals after this entry. */
+    struct span order, other_order;
+    struct span event;    /* The ID of the order's first event. */
+    struct span currency; /* Empty if the event has none. */
+    struct span method;   /* Empty for LEDGER_SALE. */
+    struct span reference;
+    struct span user;  /* Empty for a guest and for the node itself. */
+    struct span lines; /* The encoded sale lines. Read them with ledger_next_line(). */
+};
+
+/* A change in the booked tickets of one event, category and ticket type. Both numbers are negative
+ * for a cancellation. A split or a move removes tickets in one line and adds them in another. */
+struct ledger_line {
+    struct span event, category, type;
+    int64_t count, amount;
+};
+
+const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "refund_owed". */
+
+/* Returns the number of entries, which is also the serial of the newest one. */
+uint32_t ledger_count(const struct store *s);
+/* Decodes the entry with this serial, which must be between 1 and ledger_count(). */
+void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out);
+/* Removes the next line from entry->lines and decodes it. Returns false if there is none. */
+bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
+
+/* Decodes the first entry after serial `after` with from_ms <= time_ms < until_ms. Returns false if
+ * there is none. Blocks of entries outside the period are skipped without being read. */
+bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
+                           uint64_t until_ms, struct ledger_entry *out);
+/* Returns the first serial after `after` that is the newest entry of an order to which a refund is
+ * owed, or 0 if there is none. */
+uint32_t ledger_next_owing(const struct store *s, uint32_t after);
+/* Returns the serial of an order's newest entry, or 0. Follow `previous` for the others. If the
+ * order has been dropped, this scans two bytes per entry of the ledger. */
+uint32_t ledger_newest(const struct store *s, struct span order);
+
+/* Returns an order's totals. A booked order without entries is from before feature level 3, and
+ * counts as paid elsewhere. */
+struct account order_account(const struct store *s, const struct order *o);
+/* Returns what the customer still has to pay. */
+static inline int64_t order_balance(const struct order *o, const struct account *a)
+{
+    return (order_live(o) && o->price > 0 ? o->price : 0) + a->kept - a->paid;
+}
+
+#endif
