@@ -193,6 +193,7 @@ function Seat:next(step, across) end
 ---@field name string The user's name.
 ---@field access "public"|"client"|"operator"|"admin" The user's access level.
 ---@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that role.
+---@field guest? true Present if the request comes from a guest of the shop.
 
 --- Any value that identifies a seat or some standing places: an object, a label such as `"A1"`, or a table such as
 --- `{ seat = seat, type = "child" }` or `{ area = area, count = 3 }`.

@@ -15,7 +15,12 @@ struct policy_user {
     struct span name;         /* "" without authentication */
     int access;               /* enum access_level */
     const char *const *roles; /* NULL-ended, may be NULL */
+    /* The customer ID of a guest of the shop, or NULL for any other user. It is "" if the guest is
+     * not known, as in a rehearsal. */
+    const char *guest;
 };
+/* The user name under which all guests' requests are logged. */
+#define GUEST_USER "guest"
 
 struct request;
 struct watch; /* a live feed; the service's */

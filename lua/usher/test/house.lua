@@ -128,7 +128,7 @@ local function add_events(self, options, taken, blocked)
     end
 end
 
-local USER = { name = true, access = true, roles = true }
+local USER = { name = true, access = true, roles = true, guest = true }
 local ACCESS = { public = true, client = true, operator = true, admin = true }
 
 -- Returns an error message if `user` is not a valid user, so that a typo does not silently select other permissions.
@@ -674,12 +674,14 @@ end
 function House:picture(event) return plan.picture(event_of(self, event)) end
 
 --- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
----@param user { name?: string, access?: string, roles?: string[] } The user. `access` defaults to `"client"`.
+---@param user { name?: string, access?: string, roles?: string[], guest?: string } The user. `access` defaults to
+--- `"client"`. `guest` is the customer ID of a guest of the shop.
 ---@return House house A view that shares its state with the original.
 function House:as(user)
     local wrong = user_error(user)
     if wrong then words.fail(wrong) end
-    local who = { name = user.name or "test", access = user.access or "client", roles = user.roles }
+    local who = { name = user.name or user.guest and "guest" or "test", access = user.access or "client",
+        roles = user.roles, guest = user.guest }
     return setmetatable({ user = who }, { __index = function(_, key) return self[key] end,
         __newindex = function(_, key, value) self[key] = value end })
 end

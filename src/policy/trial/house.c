@@ -173,7 +173,8 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* Reads the user {name=, access=, roles=} at `index`. Its strings are valid as long as the table.
+/* Reads the user {name=, access=, roles=, guest=} at `index`. Its strings are valid as long as the
+ * table.
  * [-0, +1] */
 static struct policy_user *check_user(lua_State *L, int index)
 {
@@ -203,7 +204,10 @@ static struct policy_user *check_user(lua_State *L, int index)
         }
         lua_pop(L, 1);
     }
-    lua_pop(L, 3);
+    if (lua_getfield(L, index, "guest") == LUA_TSTRING) {
+        u->user.guest = lua_tostring(L, -1);
+    }
+    lua_pop(L, 4);
     return &u->user;
 }
 

@@ -87,10 +87,12 @@ static bool is_request(struct rehearsal *h, struct span argv)
 static struct policy_user find_user(const struct rehearsal *h, struct span name)
 {
     struct policy_user user = { .name = name, .access = h->o->other_access };
+    user.guest = span_is(name, GUEST_USER) ? "" : NULL;
     for (size_t i = 0; i < h->o->users_count; i++) {
         if (span_eq(h->o->users[i].name, name)) {
             user.access = h->o->users[i].access;
             user.roles = h->o->users[i].roles;
+            user.guest = NULL;
         }
     }
     return user;

@@ -9,7 +9,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes tx.user, {name=, access=, roles={"x", x=true}}, which is built once per call. [-0, +1] */
+/* Pushes tx.user, {name=, access=, guest=, roles={"x", x=true}}, built once per call. [-0, +1] */
 static void push_user(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -25,6 +25,10 @@ static void push_user(lua_State *L)
     lua_setfield(L, -2, "name");
     lua_pushstring(L, access_name(user != NULL ? (int)user->access : anonymous_access));
     lua_setfield(L, -2, "access");
+    if (user != NULL && user->guest != NULL) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "guest");
+    }
     lua_newtable(L);
     for (int i = 0; user != NULL && user->roles != NULL && user->roles[i] != NULL; i++) {
         lua_pushstring(L, user->roles[i]);

@@ -109,15 +109,21 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 
 /* ---- Sending requests ---------------------------------------------------------- */
 
-static void put_user(struct buf *b, const struct policy_user *user)
+static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
+    bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
     size_t roles = 0;
     while (user->roles != NULL && user->roles[roles] != NULL && roles < FORWARD_ROLES_MAX) {
         roles++;
     }
     buf_put_span(b, user->name);
     buf_put_u8(b, (uint8_t)user->access);
-    buf_put_varint(b, roles);
+    buf_put_varint(b, roles + guest);
+    if (guest) {
+        buf_put_varint(b, strlen(user->guest) + 2);
+        buf_put_u8(b, FORWARD_GUEST_MARK);
+        buf_put(b, user->guest, strlen(user->guest) + 1);
+    }
     for (size_t i = 0; i < roles; i++) {
         buf_put_bytes(b, user->roles[i], strlen(user->roles[i]) + 1);
     }
@@ -132,7 +138,7 @@ static void put_request(struct forwarding *f, struct pending *p)
         buf_put_u8(b, FRAME_REQUESTS);
     }
     buf_put_varint(b, p->number);
-    put_user(b, &p->user);
+    put_user(b, &p->user, cluster_store(p->service->cluster));
     buf_put_varint(b, p->deadline_ms > now ? p->deadline_ms - now : 1);
     buf_put_span(b, p->id);
     buf_put_varint(b, p->argc);

@@ -259,7 +259,9 @@ bool forwarded_receive(struct service *s, const char *address, const uint8_t *da
         bool ok = read_request(&r, &in, argv, role, &n);
         ASSERT(ok);
         role[n] = NULL;
-        in.user.roles = role;
+        bool guest = n > 0 && role[0][0] == FORWARD_GUEST_MARK;
+        in.user.guest = guest ? role[0] + 1 : NULL;
+        in.user.roles = role + guest;
         accept_request(s, from, args, &in, argv);
         argv += in.argc;
         role += n + 1;

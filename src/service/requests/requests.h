@@ -66,7 +66,10 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 /* No request has this number. An OUTCOME_OK record with it holds the facts of the next record. */
 #define FACTS_NUMBER 0
 
-#define FORWARD_ROLES_MAX 64 /* Maximum number of roles sent for one user. */
+#define FORWARD_ROLES_MAX  64 /* Maximum number of roles sent for one user. */
+/* A role that starts with this byte is not a role: the rest is a guest's customer ID. It is sent
+ * only from feature level 3, because an older leader would show it to the policy as a role. */
+#define FORWARD_GUEST_MARK '\1'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
 void forwarding_free(struct forwarding *f);

@@ -85,7 +85,9 @@ void shop_serve(struct http_exchange *x)
         /* If it is NULL, an error was already sent and x may have been freed. */
     } else if (route != NULL) {
         x->shop->route = route;
-        x->user = (struct policy_user){ .name = span_of("guest"), .access = ACCESS_PUBLIC };
+        x->user = (struct policy_user){ .name = span_of(GUEST_USER),
+                                        .access = ACCESS_PUBLIC,
+                                        .guest = x->shop->guest.customer };
         x->shop->route->run(x);
     }
 }
