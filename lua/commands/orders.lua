@@ -27,13 +27,8 @@ end
 local function orders(tx, req)
     local filter = { customer = req.customer, event = req.event, status = req.status,
         since = req.since, after = req.after, limit = limit_of(req) }
-    local list = tx:orders(filter)
-    local more = false
-    if #list == filter.limit then
-        filter.after, filter.limit = list[#list].id, 1
-        more = #tx:orders(filter) > 0
-    end
-    return helpers.list(list, more, more and next_command(req, filter.after))
+    local list, more = tx:orders(filter)
+    return helpers.list(list, more, more and next_command(req, list[#list].id))
 end
 
 local function names_of(rules)
@@ -126,7 +121,7 @@ return {
         summary = "Show an order",
         example = "order 7H2K",
         description = [[Returns one order with its seats and prices. Orders that have ended remain available for 30
-            days.]],
+            days, or as long as the profile's `keep_ended` specifies.]],
         args = { ORDER },
         errors = { NOTFOUND = "The order does not exist." },
         run = function(_, req) return req.order end,

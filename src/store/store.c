@@ -83,6 +83,7 @@ void store_free(struct store *s)
     results_close(s);
     heap_close(s, &s->held);
     heap_close(s, &s->ended);
+    slab_free(&s->slab, s->changed_slots, sizeof *s->changed_slots * s->changed_words);
     slab_free(&s->slab, s->events, sizeof(void *) * s->events_cap);
     slab_free(&s->slab, s->names, sizeof(void *) * s->names_cap);
     struct table *tables[] = { &s->orders,      &s->pair_table, &s->customer_table,

@@ -19,6 +19,7 @@ struct order_record {
     uint64_t tag : 16;    /* Part of the ID's hash, so lookups rarely read the wrong order. */
     uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
+    uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;                        /* Overflow link of the hash table by ID. */
     /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
     uint32_t pos;

@@ -71,7 +71,17 @@ bool order_reserve(struct store *s, const struct order *to);
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first);
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
-/* ---- Lists of orders by event and by customer (order_links.c) ---- */
+/* ---- Changed order slots (order_slots.c) ---- */
+/* Makes room for the bit of the next unused slot. Returns false if out of memory. */
+bool changed_slots_reserve(struct store *s);
+static inline void mark_slot_changed(struct store *s, uint32_t slot)
+{
+    s->changed_slots[slot / 64] |= (uint64_t)1 << (slot % 64);
+}
+
+/* ---- Lists of all orders, by event and by customer (order_links.c) ---- */
+/* Returns the position in the event's `extra` array at which an order with this serial belongs. */
+uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial);
 bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);
 void lists_remove(struct store *s, uint32_t slot, const struct order *o);

@@ -1,8 +1,9 @@
-/* Maintains the lists of orders by event and by customer, both in order of creation.
+/* Maintains the lists of all orders, of orders by event and of orders by customer, each in order of
+ * creation.
  *
- * Each order is in its customer's list and in the list of the event of its first place. If it has
- * places at other events, such as the legs of a train journey, those events keep its slot in a
- * sorted array (`extra`). The common single-event order thus needs only the two lists.
+ * Each order is in the list of all orders, in its customer's list and in the list of the event of
+ * its first place. If it has places at other events, such as the legs of a train journey, those
+ * events keep its slot in a sorted array (`extra`).
  *
  * A removed order keeps its links. Undo runs in exact reverse order, so when the order is restored,
  * its old neighbors are adjacent again and it is reinserted without a search ("dancing links",
@@ -17,29 +18,40 @@
 
 struct list {
     uint32_t *first, *last; /* The list's head and tail, or NULL if its event has been removed. */
-    bool by_event;
+    enum { LIST_OF_EVENT, LIST_OF_CUSTOMER, LIST_OF_ALL } kind;
 };
 
 static uint32_t *next_link(const struct list *l, struct order_record *r)
 {
-    return l->by_event ? &r->event_next : &r->customer_next;
+    if (l->kind == LIST_OF_ALL) {
+        return &r->all_next;
+    }
+    return l->kind == LIST_OF_EVENT ? &r->event_next : &r->customer_next;
 }
 
 static uint32_t *previous_link(const struct list *l, struct order_record *r)
 {
-    return l->by_event ? &r->event_prev : &r->customer_prev;
+    if (l->kind == LIST_OF_ALL) {
+        return &r->all_prev;
+    }
+    return l->kind == LIST_OF_EVENT ? &r->event_prev : &r->customer_prev;
 }
 
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
-    return (struct list){ ev ? &ev->first : NULL, ev ? &ev->last : NULL, true };
+    return (struct list){ ev ? &ev->first : NULL, ev ? &ev->last : NULL, LIST_OF_EVENT };
 }
 
 static struct list customer_list(const struct order *o)
 {
     struct customer *c = customer_of(o);
-    return (struct list){ &c->first, &c->last, false };
+    return (struct list){ &c->first, &c->last, LIST_OF_CUSTOMER };
+}
+
+static struct list list_of_all(struct store *s)
+{
+    return (struct list){ &s->order_first, &s->order_last, LIST_OF_ALL };
 }
 
 /* Makes the orders in slots a and b neighbors in the list. Slot 0 means the list's start or
@@ -110,9 +122,7 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
-/* Returns the position in the event's `extra` array at which an order with this serial belongs. */
-static uint32_t extra_position(const struct store *s, const struct event_object *ev,
-                               uint64_t serial)
+uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
     while (low < high) {
@@ -177,22 +187,25 @@ bool lists_reserve(struct store *s, const struct order *to)
 
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {
-    struct list by_event = event_list(s, o), by_customer = customer_list(o);
+    struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
     if (first) {
         list_insert(s, &by_event, slot);
         list_insert(s, &by_customer, slot);
+        list_insert(s, &all, slot);
     } else {
         list_restore(s, &by_event, slot);
         list_restore(s, &by_customer, slot);
+        list_restore(s, &all, slot);
     }
     update_extra_arrays(s, slot, o, true);
 }
 
 void lists_remove(struct store *s, uint32_t slot, const struct order *o)
 {
-    struct list by_event = event_list(s, o), by_customer = customer_list(o);
+    struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
     list_remove(s, &by_event, slot);
     list_remove(s, &by_customer, slot);
+    list_remove(s, &all, slot);
     update_extra_arrays(s, slot, o, false);
 }
 

@@ -1,20 +1,15 @@
 /* Lists the orders that match a filter, in order of creation.
  *
- * A customer's orders are already in a linked list. An event's orders are merged from its list and
- * its `extra` array. Without a customer or event, all slots are scanned once for every WINDOW
- * matching orders. One scan takes about 10 ms with a million orders. */
-#include <stdlib.h>
-
+ * Every listing follows one of the linked lists of order_links.c. It resumes at the order that
+ * ended the previous page, so reading all pages takes linear time. */
 #include "store/records/records.h"
-
-#define WINDOW 1024
 
 struct listing {
     const struct store *s;
     const struct order_filter *f;
     bool (*cb)(void *arg, const struct order *o);
     void *arg;
-    uint64_t after; /* Only orders with a higher serial are listed. */
+    const struct order_record *after; /* The listing resumes after this order. May be NULL. */
 };
 
 static bool is_at_event(const struct order *o, uint32_t number)
@@ -42,27 +37,56 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
 static bool list_one(const struct listing *l, uint32_t slot)
 {
     const struct order_record *r = record_at(l->s, slot);
-    return r->serial <= l->after || !is_order_wanted(l->f, r->v) || l->cb(l->arg, r->v);
+    bool listed_before = l->after != NULL && r->serial <= l->after->serial;
+    return listed_before || !is_order_wanted(l->f, r->v) || l->cb(l->arg, r->v);
 }
 
 static void list_by_customer(const struct listing *l)
 {
     const struct customer *c = customer_find(l->s, l->f->customer);
-    for (uint32_t slot = c != NULL ? c->first : 0; slot != 0 && list_one(l, slot);) {
+    uint32_t slot = c != NULL ? c->first : 0;
+    if (l->after != NULL && customer_of(l->after->v) == c) {
+        slot = l->after->customer_next;
+    }
+    while (slot != 0 && list_one(l, slot)) {
         slot = record_at(l->s, slot)->customer_next;
     }
+}
+
+static bool is_in_event_list(const struct order *o, const struct event_object *ev)
+{
+    return o->places_count > 0 && o->places[0].event == ev->pub.number;
+}
+
+/* Returns the first slot in the event's linked list that is newer than l->after, or 0.
+ *
+ * l->after is not in that list if its first place is at another event. The position is then
+ * searched from three sides at once, and the nearest one finds it: from both ends of the event's
+ * list, and backward from l->after through the list of all orders. */
+static uint32_t event_list_resume(const struct listing *l, const struct event_object *ev)
+{
+    const struct order_record *earlier = l->after;
+    uint32_t head = ev->first, tail = ev->last;
+    while (head != 0 && earlier != NULL && record_at(l->s, head)->serial <= l->after->serial) {
+        if (is_in_event_list(earlier->v, ev)) {
+            return earlier->event_next;
+        }
+        if (record_at(l->s, tail)->serial <= l->after->serial) {
+            return record_at(l->s, tail)->event_next;
+        }
+        head = record_at(l->s, head)->event_next;
+        tail = record_at(l->s, tail)->event_prev;
+        earlier = earlier->all_prev != 0 ? record_at(l->s, earlier->all_prev) : NULL;
+    }
+    return head;
 }
 
 /* Lists an event's orders by merging its linked list with its `extra` array. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);
-    uint32_t slot = ev->first, i = 0;
-    uint32_t resume = l->f->after.len > 0 ? order_find(l->s, l->f->after) : 0;
-    const struct order *o = resume != 0 ? record_at(l->s, resume)->v : NULL;
-    if (o != NULL && o->places_count > 0 && o->places[0].event == ev->pub.number) {
-        slot = record_at(l->s, resume)->event_next;
-    }
+    uint32_t slot = event_list_resume(l, ev);
+    uint32_t i = l->after != NULL ? extra_position(l->s, ev, l->after->serial) : 0;
     bool more = true;
     while (more && (slot != 0 || i < ev->extra_len)) {
         bool extra = slot == 0 || (i < ev->extra_len && record_at(l->s, ev->extra[i])->serial <
@@ -76,68 +100,24 @@ static void list_by_event(const struct listing *l)
     }
 }
 
-/* ---- Scanning all slots ---- */
-
-struct found_order {
-    uint64_t serial;
-    uint32_t slot;
-};
-
-static int compare_serials(const void *a, const void *b)
+static void list_all(const struct listing *l)
 {
-    const struct found_order *x = a, *y = b;
-    return (x->serial > y->serial) - (x->serial < y->serial);
-}
-
-/* Finds the next WINDOW matching orders by serial and returns how many there are. `found` must have
- * space for 2 * WINDOW entries. Whenever it fills up, it is sorted and its second half is
- * discarded. */
-static uint32_t find_next_orders(const struct listing *l, struct found_order *found)
-{
-    uint32_t n = 0;
-    uint64_t last = UINT64_MAX; /* Orders with a higher serial cannot be in this window. */
-    for (uint32_t slot = 1; slot < l->s->records.next; slot++) {
-        const struct order_record *r = record_at(l->s, slot);
-        if (r->v == NULL || r->serial <= l->after || r->serial > last ||
-            !is_order_wanted(l->f, r->v)) {
-            continue;
-        }
-        found[n++] = (struct found_order){ r->serial, slot };
-        if (n == 2 * WINDOW) {
-            qsort(found, n, sizeof *found, compare_serials);
-            n = WINDOW;
-            last = found[n - 1].serial;
-        }
+    uint32_t slot = l->after != NULL ? l->after->all_next : l->s->order_first;
+    while (slot != 0 && list_one(l, slot)) {
+        slot = record_at(l->s, slot)->all_next;
     }
-    qsort(found, n, sizeof *found, compare_serials);
-    return n < WINDOW ? n : WINDOW;
-}
-
-static void list_all(struct listing *l)
-{
-    struct found_order found[2 * WINDOW];
-    uint32_t n;
-    do {
-        n = find_next_orders(l, found);
-        for (uint32_t i = 0; i < n; i++) {
-            if (!l->cb(l->arg, record_at(l->s, found[i].slot)->v)) {
-                return;
-            }
-            l->after = found[i].serial;
-        }
-    } while (n == WINDOW);
 }
 
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {
-    struct listing l = { s, f, cb, arg, 0 };
+    struct listing l = { s, f, cb, arg, NULL };
     if (f->after.len > 0) {
         uint32_t slot = order_find(s, f->after);
         if (slot == 0) {
             return;
         }
-        l.after = record_at(s, slot)->serial;
+        l.after = record_at(s, slot);
     }
     if (f->customer.len > 0) {
         list_by_customer(&l);

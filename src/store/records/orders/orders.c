@@ -113,7 +113,7 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
 
 uint32_t order_slot(struct store *s)
 {
-    if (!pool_reserve(&s->records, 1)) {
+    if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
         return 0;
     }
     uint32_t slot = pool_get(&s->records);
@@ -204,6 +204,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         }
     }
     r->v = to;
+    mark_slot_changed(s, slot);
     if (to != NULL) {
         s->sum += order_hash(to, r->serial);
         if (heap_of(s, to) != NULL) {
@@ -232,6 +233,7 @@ void order_renumber(struct store *s, uint32_t slot, struct order *from, struct o
     ASSERT(r->v == from);
     s->sum += order_hash(to, r->serial) - order_hash(from, r->serial);
     r->v = to;
+    mark_slot_changed(s, slot);
 }
 
 /* ---- Held and ended orders by time ---- */

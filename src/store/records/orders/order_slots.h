@@ -1,0 +1,28 @@
+/* Gives local indexes, such as the search index, access to orders by slot number, and reports which
+ * slots have changed.
+ *
+ * A slot identifies an order on this node for the order's whole life, and is reused afterwards.
+ * Slot numbers differ between nodes. Recording a change sets one bit, so an index can do its work
+ * later, outside the booking path. A store reports its changes to only one index. */
+#ifndef USHER_STORE_ORDER_SLOTS_H
+#define USHER_STORE_ORDER_SLOTS_H
+
+#include "store/store.h"
+
+/* Returns a number that is greater than every slot in use. */
+uint32_t store_slot_end(const struct store *s);
+/* Returns the order in a slot, or NULL if the slot is free. Sets *serial to the order's creation
+ * sequence number, which is at least 1, or to 0. */
+const struct order *store_slot_order(const struct store *s, uint32_t slot, uint64_t *serial);
+/* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
+uint64_t store_order_serial(const struct store *s, struct span id);
+
+/* Returns true on the first call for a store. The caller must then discard what it has indexed,
+ * because this store has replaced the previous one. All of its orders count as changed. */
+bool store_claim_changes(struct store *s);
+/* Returns the lowest slot from `from` on whose order was created, changed or removed since the slot
+ * was last acknowledged, or 0 if there is none. Undoing a change also counts as a change. */
+uint32_t store_next_changed_slot(const struct store *s, uint32_t from);
+void store_acknowledge_slot(struct store *s, uint32_t slot);
+
+#endif
