@@ -11,7 +11,7 @@ local CODES = {
         "Correct the request. The message names the argument, and the hint usually shows the usage." },
     NOTFOUND = { "Something does not exist", NO,
         "The command, or an event, chart, order, seat or other object that it names, does not exist. Orders are "
-            .. "deleted 30 days after they end.",
+            .. "deleted 30 days after they end, unless `keep_ended` is set.",
         "Check the ID. If you have just created the object through another node, read with `--linearizable`." },
     TAKEN = { "A seat is not free", NO,
         "A seat is held, booked or blocked, an area is full, or `best` found no suitable seats.",

@@ -48,6 +48,18 @@ local resend_window = {
     end,
 }
 
+local retention = {
+    name = "duration, 1 s to 3,650 days",
+    check = function(path, value)
+        local number, unit = types.expect(path, value, "string"):match "^(%d+)([smhd])$"
+        local seconds = number and tonumber(number) * ({ s = 1.0, m = 60.0, h = 3600.0, d = 86400.0 })[unit] or 0
+        if seconds < 1 or seconds > 3650 * 86400 then
+            fail(path, "must be a duration of up to 3650 days, such as \"90d\", not \"%s\"", value)
+        end
+        return math.tointeger(seconds * 1000)
+    end,
+}
+
 -- The format is that of Standard Webhooks. The error message must not repeat the value.
 local webhook_secret = {
     name = "string",
@@ -198,4 +210,7 @@ return {
     { "webhooks", types.map(webhook, function(name) return name:find "^[%w_-]+$" and #name <= 32 end,
         "a webhook needs a name of up to 32 letters, digits, `_` and `-`: write shop = { ... }"),
         shared = true, show = unless_empty, help = "The servers that are notified about orders and events." },
+    { "keep_ended", retention, shared = true, shown_as = "keep_ended_ms", default_text = '`"30d"`',
+        help = "How long released, expired and cancelled orders are kept after their last change, such as `\"90d\"` "
+            .. "or `\"12h\"`. Their ledger entries are kept forever." },
 }

@@ -346,6 +346,7 @@ static int start_service(struct node *n, struct error *e)
         .arg = n->scripts,
         .first_policy = span_make((const char *)n->first_policy.data, n->first_policy.len),
         .first_policy_path = n->o->config->policy,
+        .keep_ended_ms = n->o->config->keep_ended_ms,
         .dir = n->o->dir,
     };
     int code = service_new(&so, &n->service, e);

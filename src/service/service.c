@@ -194,7 +194,7 @@ static bool create_submodules(struct service *s, const struct service_options *o
     const struct env_ops *ops = s->env->ops;
     s->recorder = recorder_new(s, o->env, o->dir);
     s->tick = ops->timer_new(s->env, service_tick, s);
-    s->housekeeping = housekeeping_new(s);
+    s->housekeeping = housekeeping_new(s, o->keep_ended_ms);
     s->resume = ops->timer_new(s->env, on_resume, s);
     s->pool = pending_pool_new(s->env);
     s->forwarding = forwarding_new(s->env);

@@ -38,6 +38,7 @@ struct service_options {
     const char *first_policy_path; /* The bundle's path, for messages. Copied; may be NULL. */
     /* Directory in which rejected requests are recorded, or NULL to record none. */
     const char *dir;
+    uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for ENDED_KEEP_MS. */
 };
 
 /* Creates the service. Create it before the cluster, whose events it receives. Free it after the

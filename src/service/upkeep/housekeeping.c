@@ -24,6 +24,8 @@
 struct housekeeping {
     struct service *service;
     struct env_timer *timer;
+    /* How long an ended order is kept after its last change. */
+    uint64_t keep_ended_ms;
     bool due;          /* A batch must be opened for housekeeping. */
     bool failed;       /* An action failed, so the next attempt is delayed. */
     struct buf *entry; /* The log entry of the open batch. */
@@ -40,11 +42,12 @@ static void on_timer(void *arg)
     service_wake(h->service);
 }
 
-struct housekeeping *housekeeping_new(struct service *s)
+struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms)
 {
     struct housekeeping *h = mem_zalloc(sizeof *h);
     if (h != NULL) {
         h->service = s;
+        h->keep_ended_ms = keep_ended_ms != 0 ? keep_ended_ms : ENDED_KEEP_MS;
         h->timer = s->env->ops->timer_new(s->env, on_timer, h);
         if (h->timer == NULL) {
             mem_free(h);
@@ -119,10 +122,10 @@ static bool results_due(const struct store *store, uint64_t time_ms)
            (oldest != UINT64_MAX && oldest + RESULTS_KEEP_MS < time_ms);
 }
 
-static bool ended_orders_due(const struct store *store, uint64_t time_ms)
+static bool ended_orders_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct order *o = store_oldest_ended(store);
-    return o != NULL && o->changed_ms + ENDED_KEEP_MS < time_ms;
+    return o != NULL && o->changed_ms + s->housekeeping->keep_ended_ms < time_ms;
 }
 
 static void put_first_policy(struct service *s)
@@ -148,7 +151,7 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
 
 static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
-    for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(store, time_ms); n++) {
+    for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
         const struct order *o = store_oldest_ended(store);
         char key[POLICY_NOTE_KEY_BYTES];
         struct span kept;
@@ -240,7 +243,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
 static bool anything_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
-           ended_orders_due(store, time_ms) || first_policy_is_due(s, store) ||
+           ended_orders_due(s, store, time_ms) || first_policy_is_due(s, store) ||
            tick_due(s, store, time_ms);
 }
 

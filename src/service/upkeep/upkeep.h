@@ -44,7 +44,8 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 
 /* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
 
-struct housekeeping *housekeeping_new(struct service *s); /* Returns NULL if memory runs out. */
+/* Returns NULL if memory runs out. `keep_ended_ms` is as in struct service_options. */
+struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
 void housekeeping_free(struct housekeeping *h);
 
 /* Sets the timer for the next action that is due, or stops it if this node is not the leader. */
