@@ -67,6 +67,8 @@ void store_free(struct store *s)
         store_group_cancel(s);
     }
     free_orders(s);
+    buf_free(&s->merged);
+    buf_free(&s->converted);
     for (uint32_t n = s->event_first, next; n != 0; n = next) {
         next = s->events[n]->next;
         event_free(s, s->events[n]);

@@ -71,8 +71,8 @@ static inline int64_t place_share(const struct place *p, uint32_t count)
 /* One immutable version of an order. Every change creates a new version. The store owns it, and the
  * pointer is valid until the next write, undo, commit, rewind or replay.
  *
- * The ID and the metadata are stored after the places (see order_id() and order_metadata()). With
- * pointers to them, a two-seat order would not fit in 200 bytes. */
+ * The ID, the metadata and the optional fields are stored after the places, so that an order is a
+ * single allocation (see order_id(), order_metadata() and order_fields.h). */
 struct order {
     uint64_t expires_ms; /* When the hold expires, or 0 if the order is not held. */
     /* When the order was first held, or created if it was booked directly. */
@@ -84,13 +84,20 @@ struct order {
     uint32_t metadata_len;
     uint16_t places_count;
     uint8_t customer_len, id_len;
-    uint8_t status;        /* An enum order_status. */
-    uint8_t unjudged;      /* 1 if the policy's rules were skipped (rules=false). */
-    uint8_t overbook;      /* 1 if the order was allowed to exceed an area's capacity. */
-    uint8_t spare;         /* Padding, always 0. */
-    const char *customer;  /* Customer ID of customer_len bytes. */
+    uint8_t status;       /* An enum order_status. */
+    uint8_t unjudged;     /* 1 if the policy's rules were skipped (rules=false). */
+    uint8_t overbook;     /* 1 if the order was allowed to exceed an area's capacity. */
+    uint8_t flags;        /* ORDER_TYPED or 0. */
+    const char *customer; /* Customer ID of customer_len bytes. */
+    /* The members from here on were added with feature level 3. The digest covers their bytes. */
+    uint64_t booked_ms; /* When it was booked, or 0. Read it with store_order_booked_ms(). */
+    uint32_t fields_len;
+    uint32_t spare;        /* Padding, always 0. */
     struct place places[]; /* An ended order keeps its places as a record. */
 };
+/* The order was created at feature level 3 or has been migrated, so it has no note. */
+#define ORDER_TYPED 1
+static inline bool order_typed(const struct order *o) { return (o->flags & ORDER_TYPED) != 0; }
 static inline struct span order_id(const struct order *o)
 {
     return (struct span){ (const char *)(o->places + o->places_count), o->id_len };
@@ -99,6 +106,11 @@ static inline struct span order_id(const struct order *o)
 static inline struct span order_metadata(const struct order *o)
 {
     return (struct span){ order_id(o).data + o->id_len, o->metadata_len };
+}
+/* Returns the order's encoded fields. Use store_order_field() to read one. */
+static inline struct span order_fields(const struct order *o)
+{
+    return (struct span){ order_metadata(o).data + o->metadata_len, o->fields_len };
 }
 static inline struct span order_customer(const struct order *o)
 {

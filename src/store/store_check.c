@@ -65,7 +65,7 @@ int check_order(const struct store *s, uint32_t slot, struct error *e)
 
 static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
 {
-    uint64_t live = 0, ended = 0, held = 0;
+    uint64_t live = 0, ended = 0, held = 0, untyped = 0;
     for (uint32_t slot = 1; slot < s->records.next; slot++) {
         const struct order *o = record_at(s, slot)->v;
         if (o == NULL) {
@@ -77,12 +77,14 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
         }
         *(order_live(o) ? &live : &ended) += 1;
         held += o->status == ORDER_HELD;
+        untyped += !order_typed(o);
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
             *seats += !(o->places[i].number & PLACE_AREA);
         }
     }
     struct span all = span_of("orders");
-    if (live != s->orders_live || ended != s->orders_ended || live + ended != s->orders.count) {
+    if (live != s->orders_live || ended != s->orders_ended || live + ended != s->orders.count ||
+        untyped != s->orders_untyped) {
         return fail_invariant(e, "S3", "orders are miscounted", all);
     }
     if (held != s->held.len || ended != s->ended.len) {

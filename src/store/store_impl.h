@@ -32,13 +32,15 @@ struct store {
     struct table orders, pair_table, customer_table, event_table, name_table, result_table;
     struct heap held, ended;
     uint64_t next_serial;
-    uint64_t orders_live, orders_ended;
     uint32_t order_first, order_last; /* List of all orders, sorted by serial. */
     /* One bit per order slot, which is set when the order changes (order_slots.h). It is local to
      * this node and not part of the replicated state. */
     uint64_t *changed_slots;
     uint32_t changed_words;
     bool changes_claimed;
+    uint64_t orders_live, orders_ended, orders_untyped;
+    /* Reusable buffers for an order's fields after a patch, and for those converted from a note. */
+    struct buf merged, converted;
 
     struct event_object **events; /* Indexed by event number. */
     uint32_t events_cap, next_event, events_total;

@@ -101,6 +101,7 @@ static const struct order *copy_order(struct order_acts *a, const struct order *
     buf_put(b, o, sizeof *o + o->places_count * sizeof o->places[0]);
     buf_put(b, order_id(o).data, order_id(o).len);
     buf_put(b, metadata.data, metadata.len);
+    buf_put(b, order_fields(o).data, order_fields(o).len);
     if (b->failed) {
         return o;
     }

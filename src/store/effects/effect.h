@@ -37,7 +37,9 @@
     X(EFFECT_EMIT, 21)          /* carries tx:emit data to hooks; no change */                     \
     X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (level 2) */                            \
     X(EFFECT_EVENT_RECHART, 23) /* changes the chart, with a seat map (level 2) */                 \
-    X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */
+    X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */             \
+    X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (level 3) */               \
+    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -72,6 +74,8 @@ struct effect {
      * policy bundle, a record's value or emitted data (JSON). For rechart, it has one varint per
      * seat of the old chart: the seat's new number + 1, or 0 if it has none. */
     struct span text;
+    /* Take, reseat, order fields and migrate: a patch for the order's fields (order_fields.h). */
+    struct span fields;
     struct span ruleset, currency;
     struct span customer;       /* Take and give. */
     struct span user, request;  /* Result. For a policy, `user` is the author. */
@@ -85,13 +89,16 @@ struct effect {
     uint32_t version;  /* The new policy's version, or the one that evaluated a take or reseat. */
     uint64_t until_ms; /* Take and extend: the expiry time. A take with 0 books directly. */
     uint64_t args_digest; /* Result: hash of the request's arguments. */
-    uint64_t time_ms;     /* Result drop. */
+    uint64_t time_ms;     /* Result drop. Order fields and migrate: the booking time, if not 0. */
     int64_t price;        /* Take, reseat, amend and split (the new order's price). */
     int code;             /* Result: 0 or an enum error_code. Finish: an enum order_status. */
     bool open;            /* Event put and set. */
     bool unjudged;        /* Take and reseat: the rules were skipped (rules=false). */
     bool overbook;        /* Take and reseat: an area's capacity may be exceeded. */
     bool late;            /* Take: confirms the expired order `id` late. */
+    /* Level 3. Take: the order gets ORDER_TYPED. Event remove: its orders keep their places' names.
+     */
+    bool typed;
 };
 
 struct store;

@@ -38,6 +38,8 @@ static const do_function functions[] = {
     [EFFECT_RECORD_SET] = do_record_set,
     [EFFECT_EMIT] = do_emit,
     [EFFECT_GIVE] = do_give,
+    [EFFECT_ORDER_FIELDS] = do_order_fields,
+    [EFFECT_ORDER_MIGRATE] = do_order_fields,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)

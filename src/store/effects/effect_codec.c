@@ -37,6 +37,7 @@ enum member {
     M_CUSTOMER,
     M_USER,
     M_REQUEST,
+    M_FIELDS,
     M_SHA256,
     M_SPAN_LAST = M_SHA256,
     M_SET,
@@ -51,6 +52,7 @@ enum member {
     M_UNJUDGED,
     M_OVERBOOK,
     M_LATE,
+    M_TYPED,
     M_PLACES,
 };
 
@@ -61,13 +63,14 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_CHART_PUT] = { M_ID, M_TEXT },
     [EFFECT_EVENT_PUT] = { M_ID, M_ID2, M_NUMBER, M_OPEN, M_TEXT, M_RULESET, M_CURRENCY },
     [EFFECT_EVENT_SET] = { M_ID, M_SET, M_OPEN, M_TEXT, M_RULESET, M_ID2, M_CURRENCY },
-    [EFFECT_EVENT_REMOVE] = { M_ID },
+    [EFFECT_EVENT_REMOVE] = { M_ID, M_TYPED },
     [EFFECT_TAKE] = { M_ID, M_CUSTOMER, M_PLACES, M_UNTIL, M_PRICE, M_VERSION, M_TEXT, M_UNJUDGED,
-                      M_OVERBOOK, M_LATE },
+                      M_OVERBOOK, M_LATE, M_TYPED, M_FIELDS },
     [EFFECT_CONFIRM] = { M_ID },
     [EFFECT_EXTEND] = { M_ID, M_UNTIL },
     [EFFECT_FINISH] = { M_ID, M_CODE, M_PLACES },
-    [EFFECT_RESEAT] = { M_ID, M_PLACES, M_PRICE, M_VERSION, M_UNJUDGED, M_OVERBOOK, M_ID2 },
+    [EFFECT_RESEAT] = { M_ID, M_PLACES, M_PRICE, M_VERSION, M_UNJUDGED, M_OVERBOOK, M_ID2,
+                        M_FIELDS },
     [EFFECT_SPLIT] = { M_ID, M_ID2, M_PLACES, M_PRICE },
     [EFFECT_AMEND] = { M_ID, M_SET, M_TEXT, M_PRICE },
     [EFFECT_BLOCK] = { M_PLACES, M_TEXT },
@@ -83,6 +86,8 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_CHART_REMOVE] = { M_ID },
     [EFFECT_EVENT_RECHART] = { M_ID, M_ID2, M_TEXT },
     [EFFECT_GIVE] = { M_ID, M_CUSTOMER },
+    [EFFECT_ORDER_FIELDS] = { M_ID, M_FIELDS, M_TIME },
+    [EFFECT_ORDER_MIGRATE] = { M_ID, M_FIELDS, M_TIME },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 
@@ -102,6 +107,7 @@ static struct span *span_member(struct effect *f, enum member m)
     case M_CUSTOMER: return &f->customer;
     case M_USER: return &f->user;
     case M_REQUEST: return &f->request;
+    case M_FIELDS: return &f->fields;
     default: return &f->sha256;
     }
 }
@@ -113,6 +119,7 @@ static bool *flag_member(struct effect *f, enum member m)
     case M_UNJUDGED: return &f->unjudged;
     case M_OVERBOOK: return &f->overbook;
     case M_LATE: return &f->late;
+    case M_TYPED: return &f->typed;
     default: return NULL;
     }
 }
@@ -141,6 +148,7 @@ static bool is_present(const struct effect *f, enum member m)
     case M_OPEN:
     case M_UNJUDGED:
     case M_OVERBOOK:
+    case M_TYPED:
     case M_LATE: return *flag_member(without_const(f), m);
     default: return span_member(without_const(f), m)->len != 0;
     }
@@ -191,6 +199,7 @@ static void put_member(const struct effect *f, enum member m, struct buf *out)
     case M_OPEN:
     case M_UNJUDGED:
     case M_OVERBOOK:
+    case M_TYPED:
     case M_LATE: break;
     default: buf_put_span(out, *span_member(without_const(f), m)); break;
     }
@@ -306,6 +315,7 @@ static void get_member(struct reader *r, struct effect *f, enum member m, struct
     case M_OPEN:
     case M_UNJUDGED:
     case M_OVERBOOK:
+    case M_TYPED:
     case M_LATE: *flag_member(f, m) = true; break;
     default: {
         struct span s = reader_bytes(r);

@@ -129,6 +129,19 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
+/* Stores the names of the event's places in all of its orders, which have ended. */
+static int save_names_in_orders(struct store *s, const struct event_object *ev, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < ev->extra_len && rc == 0; i++) {
+        rc = save_place_names(s, ev->extra[i], &ev->pub, e);
+    }
+    for (uint32_t slot = ev->first; slot != 0 && rc == 0; slot = record_at(s, slot)->event_next) {
+        rc = save_place_names(s, slot, &ev->pub, e);
+    }
+    return rc;
+}
+
 int do_event_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -138,6 +151,10 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
     if (event_live_places(ev) > 0) {
         return error_set(e, ERR_CONFLICT, "event %.*s has %llu places in live orders",
                          SPAN_ARG(f->id), (unsigned long long)event_live_places(ev));
+    }
+    int rc = f->typed ? save_names_in_orders(s, ev, e) : 0;
+    if (rc != 0) {
+        return rc;
     }
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
@@ -235,6 +252,7 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         return no_memory(e);
     }
     uint32_t n = 0;
+    bool dropped[ORDER_SEATS_MAX] = { false };
     for (uint32_t i = 0; i < o->places_count; i++) {
         places[n] = o->places[i];
         if (places[n].event == event) {
@@ -242,6 +260,7 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
             if (number < 0) {
                 /* This happens only for ended orders, because copy_seats_to_chart() has checked the
                  * live ones. */
+                dropped[i] = true;
                 continue;
             }
             places[n].number = (uint32_t)number;
@@ -249,6 +268,7 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         n++;
     }
     struct order *to = order_make(s, o, order_id(o), customer_of(o), places, n, order_metadata(o));
+    to = n < o->places_count ? draft_drop_tickets(s, to, o, dropped) : to;
     slab_free(&s->slab, places, bytes);
     if (to == NULL || !undo_reserve(s, 1) || !order_reserve(s, to)) {
         order_free(s, to);

@@ -136,6 +136,9 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
                    order_metadata(b)),
         order_make(s, a, order_id(a), customer_of(a), p->places, p->count, order_metadata(a)),
     };
+    for (int i = 0; i < 3; i++) {
+        steps[i] = draft_follow_tickets(s, steps[i], i == 1 ? b : a, false);
+    }
     int rc = steps[0] == NULL || steps[1] == NULL || steps[2] == NULL ? no_memory(e) : 0;
     for (int i = 0; i < 3 && rc == 0; i++) {
         struct order *to = steps[i];

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "store/order_fields.h"
 
 int fail_no_order(struct span id, struct error *e)
 {
@@ -58,12 +59,16 @@ static bool seats_differ(const struct order *a, const struct order *b)
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
-    if (!order_reserve(s, to) || !undo_reserve(s, 1)) {
+    bool too_big = to != NULL && to->fields_len > ORDER_FIELDS_BYTES_MAX;
+    if (too_big || !order_reserve(s, to) || !undo_reserve(s, 1)) {
         order_free(s, to);
         if (from == NULL) {
             pool_put(&s->records, slot);
         }
-        return no_memory(e);
+        return too_big
+                   ? error_set(e, ERR_TOOBIG, "the order's details exceed the limit of %d bytes",
+                               ORDER_FIELDS_BYTES_MAX)
+                   : no_memory(e);
     }
     apply_change(s,
                  (struct undo){ .kind = UNDO_ORDER, .number = slot, .old.p = from, .new.p = to });
@@ -245,6 +250,7 @@ int do_confirm(struct store *s, const struct effect *f, struct error *e)
     }
     to->status = ORDER_BOOKED;
     to->expires_ms = 0;
+    to->booked_ms = order_typed(to) ? s->time_ms : 0;
     return change_order(s, slot, to, e);
 }
 
@@ -306,6 +312,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     if (parts.kept_count > 0) {
         to = order_make(s, o, order_id(o), customer_of(o), parts.kept, parts.kept_count,
                         order_metadata(o));
+        to = draft_follow_tickets(s, to, o, true);
     } else {
         to = next_version(s, o, order_metadata(o));
     }
@@ -338,6 +345,9 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         rc = check_price(f->price, e);
     }
     if (rc == 0) {
+        rc = check_patch(f->fields, e);
+    }
+    if (rc == 0) {
         rc = check_events(s, f->places, f->places_count, false, e);
     }
     if (rc == 0) {
@@ -351,6 +361,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     }
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), p.places, p.count, order_metadata(o));
+    to = draft_patch(s, draft_follow_tickets(s, to, o, false), f->fields);
     if (to == NULL) {
         rc = no_memory(e);
     } else {

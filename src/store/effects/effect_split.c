@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "store/effects/effects_impl.h"
+#include "store/order_fields.h"
 
 void parts_free(struct store *s, struct parts *p)
 {
@@ -96,6 +97,8 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
         order_make(s, o, order_id(o), customer_of(o), p->kept, p->kept_count, metadata);
     struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
+    rest = draft_follow_tickets(s, rest, o, true);
+    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, false), NOT_COPIED_BY_SPLIT);
     uint32_t new_slot = rest != NULL && new_order != NULL ? order_slot(s) : 0;
     if (new_slot == 0) {
         order_free(s, rest);
@@ -175,6 +178,7 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
     struct order *v = to == NULL ? NULL
                                  : order_make(s, o, order_id(o), to, o->places, o->places_count,
                                               order_metadata(o));
+    v = draft_erase(s, v, ERASED_BY_GIVE);
     if (v == NULL) {
         rc = no_memory(e);
     } else {
@@ -189,7 +193,8 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
-/* Moves all orders of customer `from` to customer `to` and erases their metadata. */
+/* Moves all orders of customer `from` to customer `to` and erases their metadata and personal
+ * fields. */
 static int anonymize_orders(struct store *s, struct customer *from, struct customer *to,
                             struct error *e)
 {
@@ -198,6 +203,7 @@ static int anonymize_orders(struct store *s, struct customer *from, struct custo
         uint32_t slot = from->first;
         const struct order *o = record_at(s, slot)->v;
         struct order *v = order_make(s, o, order_id(o), to, o->places, o->places_count, SPAN_EMPTY);
+        v = draft_erase(s, v, ERASED_BY_FORGET);
         if (v == NULL) {
             return no_memory(e);
         }

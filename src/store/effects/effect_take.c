@@ -1,6 +1,7 @@
 /* Implements EFFECT_TAKE, which creates an order or confirms an expired one late. This is the
  * store's hottest path. It allocates only the order and, for a new customer, the customer. */
 #include "store/effects/effects_impl.h"
+#include "store/order_fields.h"
 
 static void set_take_fields(const struct store *s, const struct effect *f, struct order *o)
 {
@@ -11,6 +12,7 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->policy = f->version;
     o->unjudged = f->unjudged;
     o->overbook |= f->overbook;
+    o->booked_ms = order_typed(o) && f->until_ms == 0 ? s->time_ms : 0;
 }
 
 static int create_order(struct store *s, const struct effect *f, const struct effect_places *p,
@@ -20,11 +22,13 @@ static int create_order(struct store *s, const struct effect *f, const struct ef
     if (customer == NULL) {
         return no_memory(e);
     }
-    struct order *o = order_make(s, NULL, f->id, customer, p->places, p->count, f->text);
+    struct order *o =
+        order_make_with_fields(s, NULL, f->id, customer, p->places, p->count, f->text, f->fields);
     customer_unref(s, customer); /* The order holds its own reference. */
     if (o == NULL) {
         return no_memory(e);
     }
+    o->flags = f->typed ? ORDER_TYPED : 0;
     set_take_fields(s, f, o);
     o->first_held_ms = s->time_ms;
     uint32_t slot = order_slot(s);
@@ -77,6 +81,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     }
     struct span metadata = f->text.len > 0 ? f->text : order_metadata(o);
     struct order *to = order_make(s, o, id, customer_of(o), p->places, p->count, metadata);
+    to = draft_patch(s, to, f->fields);
     if (to == NULL) {
         return no_memory(e);
     }
@@ -103,6 +108,9 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     int rc = check_json(f->text, "metadata", e);
     if (rc == 0) {
         rc = check_price(f->price, e);
+    }
+    if (rc == 0 && f->fields.len > 0 && !order_fields_valid(f->fields, f->late)) {
+        rc = error_set(e, ERR_BADARG, "the order's fields are malformed or too large");
     }
     if (rc == 0 && f->until_ms != 0) {
         rc = check_expiry_time(s, f->until_ms, e);

@@ -18,6 +18,7 @@ int do_amend(struct store *s, const struct effect *f, struct error *e);
 int do_order_drop(struct store *s, const struct effect *f, struct error *e);
 int do_give(struct store *s, const struct effect *f, struct error *e);
 int do_forget(struct store *s, const struct effect *f, struct error *e);
+int do_order_fields(struct store *s, const struct effect *f, struct error *e);
 int do_chart_put(struct store *s, const struct effect *f, struct error *e);
 int do_event_put(struct store *s, const struct effect *f, struct error *e);
 int do_event_set(struct store *s, const struct effect *f, struct error *e);
@@ -67,6 +68,25 @@ static inline void set_changed_now(const struct store *s, struct order *o)
 
 /* Applies an EFFECT_RESEAT that exchanges seats with a second order (effect_exchange.c). */
 int do_exchange(struct store *s, const struct effect *f, struct error *e);
+
+/* These update the fields of a draft, an order version that is not installed yet (effect_fields.c).
+ * Each returns the draft, or frees it and returns another. NULL, for out of memory, is passed on.
+ */
+struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
+/* Deletes the fields that have this enum order_field_flag. */
+struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
+/* Keeps the per-ticket rows of the version `from` with their tickets. A ticket in a new place gets
+ * the rows of one whose place was given up. If the draft has only some of several identical
+ * tickets, it has the first ones, or the last ones if `keeps_last` is true. */
+struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
+                                   bool keeps_last);
+/* Deletes the per-ticket rows of each place i of the version `from` for which dropped[i] is true.
+ */
+struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
+                                 const bool *dropped);
+/* Stores the names of the order's places at an event that is about to be removed. */
+int save_place_names(struct store *s, uint32_t slot, const struct event *ev, struct error *e);
+int check_patch(struct span patch, struct error *e);
 
 int fail_no_order(struct span id, struct error *e);
 int check_id(struct span id, const char *what, struct error *e);

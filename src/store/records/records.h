@@ -52,11 +52,21 @@ static inline struct order_record *record_at(const struct store *s, uint32_t slo
 }
 uint32_t order_find(const struct store *s, struct span id); /* Returns the order's slot, or 0. */
 /* Allocates an order version with copies of the given ID, places and metadata, and takes a
- * reference to the customer. The other fields are copied from `head`, or zeroed if it is NULL.
+ * reference to the customer. Everything else is copied from `head`, or zeroed if it is NULL.
  * Returns NULL if out of memory. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata);
+/* Like order_make(), but with the given encoded fields instead of those of `head`. */
+struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
+                                     struct customer *customer, const struct place *places,
+                                     uint32_t count, struct span metadata, struct span fields);
+/* Returns whether the order uses a member that was added with feature level 3. Other orders have
+ * the same digest and snapshot encoding as in older versions. */
+static inline bool order_extended(const struct order *o)
+{
+    return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0;
+}
 /* Allocates a slot with the next serial for a new order. Returns 0 if out of memory. */
 uint32_t order_slot(struct store *s);
 void order_free(struct store *s, struct order *o);

@@ -79,8 +79,9 @@ struct order_item {
     uint64_t serial, expires_ms, first_held_ms, changed_ms, index;
     int64_t price;
     uint32_t policy, places_count;
-    uint8_t status, unjudged, overbook;
-    struct span id, customer, metadata;
+    uint8_t status, unjudged, overbook, flags;
+    struct span id, customer, metadata, fields;
+    uint64_t booked_ms;
 };
 /* Decodes an order up to its places. Call place_get() places_count times to read those. */
 bool item_get_order(struct reader *r, struct order_item *out);

@@ -1,6 +1,7 @@
 /* Encodes and decodes the individual objects of a snapshot. */
 #include <string.h>
 
+#include "store/order_fields.h"
 #include "store/snapshot/snapshot.h"
 
 uint64_t snapshot_checksum(const void *data, size_t len, uint64_t before)
@@ -103,11 +104,15 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 
 /* ---- Orders ---- */
 
+/* This bit of an order's status byte announces the members that were added with feature level 3. */
+#define ORDER_ITEM_EXTENDED 64
+
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
 {
     buf_put_u8(out, ITEM_ORDER);
     buf_put_varint(out, serial);
-    buf_put_u8(out, (uint8_t)(o->status | o->unjudged << 4 | o->overbook << 5));
+    buf_put_u8(out, (uint8_t)(o->status | o->unjudged << 4 | o->overbook << 5 |
+                              (order_extended(o) ? ORDER_ITEM_EXTENDED : 0)));
     buf_put_varint(out, o->expires_ms);
     buf_put_varint(out, o->first_held_ms);
     buf_put_varint(out, o->changed_ms);
@@ -117,6 +122,11 @@ void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
     buf_put_span(out, order_id(o));
     buf_put_span(out, order_customer(o));
     buf_put_span(out, order_metadata(o));
+    if (order_extended(o)) {
+        buf_put_u8(out, o->flags);
+        buf_put_varint(out, o->booked_ms);
+        buf_put_span(out, order_fields(o));
+    }
     buf_put_varint(out, o->places_count);
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
@@ -137,7 +147,7 @@ static uint32_t get_u32(struct reader *r)
 
 bool item_get_order(struct reader *r, struct order_item *out)
 {
-    out->serial = reader_varint(r);
+    *out = (struct order_item){ .serial = reader_varint(r) };
     uint8_t flags = reader_u8(r);
     out->status = flags & 15;
     out->unjudged = flags >> 4 & 1;
@@ -151,9 +161,14 @@ bool item_get_order(struct reader *r, struct order_item *out)
     out->id = reader_bytes(r);
     out->customer = reader_bytes(r);
     out->metadata = reader_bytes(r);
+    if (flags & ORDER_ITEM_EXTENDED) {
+        out->flags = reader_u8(r);
+        out->booked_ms = reader_varint(r);
+        out->fields = reader_bytes(r);
+    }
     out->places_count = get_u32(r);
-    return !r->failed && flags < 64 && out->status <= ORDER_EXPIRED &&
-           out->places_count <= ORDER_SEATS_MAX &&
+    return !r->failed && flags < 128 && order_fields_valid(out->fields, false) &&
+           out->status <= ORDER_EXPIRED && out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }
 

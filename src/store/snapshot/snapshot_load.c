@@ -181,7 +181,8 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     if (c == NULL) {
         return no_memory(e);
     }
-    struct order *o = order_make(s, NULL, item.id, c, places, item.places_count, item.metadata);
+    struct order *o = order_make_with_fields(s, NULL, item.id, c, places, item.places_count,
+                                             item.metadata, item.fields);
     customer_unref(s, c);
     if (o == NULL) {
         return no_memory(e);
@@ -195,6 +196,8 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     o->status = item.status;
     o->unjudged = item.unjudged;
     o->overbook = item.overbook;
+    o->flags = item.flags;
+    o->booked_ms = item.booked_ms;
     return stage_order(l, o, item.serial, e);
 }
 

@@ -71,21 +71,30 @@ const struct order *store_order(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->v : NULL;
 }
 
-static size_t version_bytes(uint32_t places, size_t id_len, size_t metadata_len)
+static size_t version_bytes(uint32_t places, size_t text_len)
 {
-    return sizeof(struct order) + sizeof(struct place) * places + id_len + metadata_len;
+    return sizeof(struct order) + sizeof(struct place) * places + text_len;
 }
 
 size_t order_bytes(const struct order *o)
 {
-    return version_bytes(o->places_count, o->id_len, o->metadata_len);
+    return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
 }
 
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata)
 {
-    struct order *o = slab_alloc(&s->slab, version_bytes(count, id.len, metadata.len));
+    return order_make_with_fields(s, head, id, customer, places, count, metadata,
+                                  head != NULL ? order_fields(head) : SPAN_EMPTY);
+}
+
+struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
+                                     struct customer *customer, const struct place *places,
+                                     uint32_t count, struct span metadata, struct span fields)
+{
+    struct order *o =
+        slab_alloc(&s->slab, version_bytes(count, id.len + metadata.len + fields.len));
     if (o == NULL) {
         return NULL;
     }
@@ -97,6 +106,7 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
     o->places_count = (uint16_t)count;
     o->id_len = (uint8_t)id.len;
     o->metadata_len = (uint32_t)metadata.len;
+    o->fields_len = (uint32_t)fields.len;
     o->customer = customer->id;
     o->customer_len = customer->len;
     customer->refs++;
@@ -107,6 +117,9 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
     memcpy(text, id.data, id.len);
     if (metadata.len > 0) {
         memcpy(text + id.len, metadata.data, metadata.len);
+    }
+    if (fields.len > 0) {
+        memcpy(text + id.len + metadata.len, fields.data, fields.len);
     }
     return o;
 }
@@ -132,7 +145,8 @@ void order_free(struct store *s, struct order *o)
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
     uint64_t h = hash64(o, offsetof(struct order, customer));
-    h = hash_mix(h, hash64(o->places, order_bytes(o) - sizeof *o));
+    size_t rest = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
+    h = hash_mix(h, hash64((const char *)o + rest, order_bytes(o) - rest));
     h = hash_mix(h, customer_of(o)->hash);
     return hash_mix(h, serial + ((uint64_t)SEED_ORDER << 56));
 }
@@ -181,6 +195,7 @@ static void count_order(struct store *s, const struct order *o, uint64_t by)
 {
     if (o != NULL) {
         *(order_live(o) ? &s->orders_live : &s->orders_ended) += by;
+        s->orders_untyped += order_typed(o) ? 0 : by;
     }
 }
 

@@ -1,0 +1,160 @@
+/* The optional fields of an order, such as its charges, refunds and contact details.
+ *
+ * A field consists of rows with typed columns. The table in order_fields.c declares every field,
+ * and validation, snapshots, JSON and the Lua accessors are derived from it. The encoding is:
+ *
+ *   fields  For each field, in ascending order of tags: a tag byte, a varint length and the value.
+ *   value   One row, a sequence of rows, or runs of tickets, depending on the field's shape.
+ *   run     A varint number of consecutive tickets, a varint length and their row, if they have
+ * one. row     A byte whose bit i is set if column i is present, and then those columns. A number
+ * is a signed varint, and a text is a varint length and bytes. Zero and empty columns are omitted.
+ *
+ * A patch has the same encoding as the fields. It replaces the fields that it lists, and an empty
+ * value deletes a field.
+ *
+ * An order from before feature level 3 lacks ORDER_TYPED until it is migrated. Some of its fields
+ * are stored as JSON in the key-value data, in its "note". store_order_field() reads both forms. */
+#ifndef USHER_STORE_ORDER_FIELDS_H
+#define USHER_STORE_ORDER_FIELDS_H
+
+#include "base/limits.h"
+#include "store/store.h"
+
+/* The most bytes in all fields of one order. An order must fit into one block of a snapshot. */
+#define ORDER_FIELDS_BYTES_MAX (832 * 1024)
+#define ORDER_COLUMNS_MAX      7
+
+/* Tags are stored, so they must never change or be reused. */
+enum order_field {
+    ORDER_CHARGES = 1,
+    ORDER_CODES = 2,
+    ORDER_REFUNDS = 3,
+    ORDER_CHECK_INS = 4,
+    ORDER_NOTE_REST = 5, /* Members that a policy added to the note, as a JSON object. */
+    ORDER_CONTACT = 6,
+    ORDER_ANSWERS = 7,
+    ORDER_TICKET_DATA = 8,
+    ORDER_TICKET_ANSWERS = 9,
+    ORDER_REMOVED_PLACES = 10, /* The names of places whose event has been removed. */
+    ORDER_TICKET_STATE = 11,   /* The data from which ticket codes are derived. */
+    ORDER_FIELDS_END = 32
+};
+
+/* The positions of the columns that C code reads. */
+enum { CHARGE_TEXT, CHARGE_PRICE, CHARGE_RATE, CHARGE_EVENT, CHARGE_FLAGS };
+enum { REFUND_AT, REFUND_KEPT, REFUND_PRICE, REFUND_SEATS };
+enum { CONTACT_NAME, CONTACT_EMAIL, CONTACT_PHONE, CONTACT_LANGUAGE };
+enum { REMOVED_EVENT, REMOVED_SEAT, REMOVED_CATEGORY, REMOVED_CURRENCY };
+
+enum order_column_type {
+    COLUMN_INT,
+    COLUMN_OPTIONAL_INT, /* Like COLUMN_INT, but JSON and Lua omit it if it is 0. */
+    COLUMN_TEXT,
+    COLUMN_JSON, /* Stored like a text. Lua and responses see the decoded value. */
+};
+
+enum order_field_shape {
+    SHAPE_ROW,
+    SHAPE_LIST,
+    /* At most one row per ticket. Tickets are counted through the order's places, where an area
+     * with a count of 3 is three tickets. The store keeps each row with its ticket when places are
+     * removed, split off, moved or exchanged. */
+    SHAPE_TICKETS,
+};
+
+enum order_field_flag {
+    ERASED_BY_FORGET = 1,
+    ERASED_BY_GIVE = 2,
+    NOT_COPIED_BY_SPLIT = 4,
+};
+
+struct order_field_def {
+    const char *name;
+    enum order_field_shape shape;
+    unsigned flags; /* A set of enum order_field_flag. */
+    struct order_column {
+        const char *name; /* NULL after the last column. */
+        enum order_column_type type;
+    } columns[ORDER_COLUMNS_MAX + 1];
+};
+
+/* Returns the declaration of the field with this tag, or NULL if there is none. */
+const struct order_field_def *order_field_def(unsigned tag);
+
+/* A decoded row. Each column uses either `number` or `text`, which points into the encoded row. */
+struct order_row {
+    int64_t number[ORDER_COLUMNS_MAX];
+    struct span text[ORDER_COLUMNS_MAX];
+};
+
+/* ---- Reading ---- */
+
+/* Returns the encoded value of a field, or an empty span. It is valid as long as `o` is. For an
+ * order without ORDER_TYPED, it is valid only until this function is called for another order. */
+struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag);
+/* Decodes the first row of `*value` and advances `*value` past it. Returns false, with a zeroed
+ * row, if there is none. */
+bool order_row_next(enum order_field tag, struct span *value, struct order_row *row);
+/* Reads a field of SHAPE_ROW. Returns false, with a zeroed row, if the order does not have it. */
+bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
+                     struct order_row *row);
+/* Returns when the order was booked, or 0 if it never was or the time is unknown. */
+uint64_t store_order_booked_ms(const struct store *s, const struct order *o);
+
+/* Returns the number of tickets in these places, which is at most ORDER_SEATS_MAX for an order. */
+uint32_t places_tickets(const struct place *places, uint32_t count);
+/* Splits a value of SHAPE_TICKETS into the encoded rows of `tickets` tickets. A ticket without a
+ * row gets an empty span. */
+void order_tickets_read(struct span value, struct span *rows, uint32_t tickets);
+/* Returns the encoded row of one ticket, counted from 0, or an empty span. */
+struct span order_ticket_row(struct span value, uint32_t ticket);
+
+/* Returns the value of one field in encoded fields or in a patch, or an empty span. */
+struct span order_fields_find(struct span fields, enum order_field tag);
+/* Returns whether these bytes are well-formed fields or, if `patch` is true, a well-formed patch.
+ */
+bool order_fields_valid(struct span fields, bool patch);
+/* Appends a row as a JSON object, or a value of SHAPE_LIST as a JSON array of such objects. */
+void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row);
+void order_list_put_json(struct buf *out, enum order_field tag, struct span value);
+
+/* ---- Building a patch ---- */
+
+/* Starts a field and returns the position that order_field_end() needs. Append the value between
+ * the two calls. Fields must be added in ascending order of tags. */
+size_t order_field_begin(struct buf *out, enum order_field tag);
+void order_field_end(struct buf *out, size_t start);
+void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row);
+/* Appends a value of SHAPE_TICKETS, given the encoded row of each ticket. */
+void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets);
+/* Appends `fields` with `patch` applied. Neither may point into `out`. */
+void order_fields_merge(struct buf *out, struct span fields, struct span patch);
+
+/* ---- Orders from before feature level 3 (order_note.c) ---- */
+
+/* The fields up to this tag are stored in the note of an order without ORDER_TYPED. */
+#define ORDER_NOTE_LAST      ORDER_NOTE_REST
+#define ORDER_NOTE_PREFIX    "\1order:"
+#define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
+/* Returns the key of an order's note, which points into `out`. */
+struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
+/* Converts a note to fields, which are appended to `out`, and returns its booking time or 0. With
+ * `patch`, the fields that the note lacks are listed as deleted. */
+uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
+/* Appends the note for these fields and this booking time, which may be 0. Appends nothing if the
+ * note would be empty. */
+void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
+
+/* Returns the number of orders that have not been migrated to typed fields. */
+uint64_t store_untyped_orders(const struct store *s);
+/* Returns the next order without ORDER_TYPED, or NULL if there is none among the next few thousand
+ * orders. `*cursor` may start with any value, and wraps around at the end. */
+const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
+/* Migrates an order without ORDER_TYPED in the open transaction, and deletes its note. It requires
+ * feature level 3. Returns 0, or an error of store_do(), and then the store is unchanged. */
+int store_migrate_order(struct store *s, const struct order *o, struct error *e);
+/* Appends the field ORDER_CONTACT if the customer is a guest of the shop and the metadata holds the
+ * guest's contact details. Returns whether it did. */
+bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata);
+
+#endif

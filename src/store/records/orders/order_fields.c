@@ -1,0 +1,303 @@
+/* Declares the optional fields of orders, and encodes and decodes them. store/order_fields.h
+ * specifies the format.
+ *
+ * Invariants
+ *   1 Fields are validated before they enter the store, from an effect or from a snapshot.
+ *   2 The decoders never read outside their input, even if it is malformed. */
+#include "store/order_fields.h"
+
+#include "base/json.h"
+
+#define PERSONAL (ERASED_BY_FORGET | ERASED_BY_GIVE)
+
+/* This table defines a storage format. A new field or a new last column needs a new feature level,
+ * and nothing else may change. */
+/* clang-format off */
+static const struct order_field_def definitions[ORDER_FIELDS_END] = {
+    [ORDER_CHARGES] = { "charges", SHAPE_LIST, 0, {
+        { "text", COLUMN_TEXT }, { "price", COLUMN_INT }, { "rate", COLUMN_INT },
+        { "event", COLUMN_INT }, { "flags", COLUMN_INT } } },
+    [ORDER_CODES] = { "codes", SHAPE_LIST, 0, { { "code", COLUMN_TEXT } } },
+    [ORDER_REFUNDS] = { "refunds", SHAPE_LIST, NOT_COPIED_BY_SPLIT, {
+        { "at", COLUMN_INT }, { "kept", COLUMN_OPTIONAL_INT }, { "price", COLUMN_INT },
+        { "seats", COLUMN_JSON } } },
+    [ORDER_CHECK_INS] = { "check_ins", SHAPE_LIST, 0, {
+        { "place", COLUMN_TEXT }, { "at", COLUMN_INT }, { "count", COLUMN_OPTIONAL_INT },
+        { "door", COLUMN_TEXT } } },
+    [ORDER_NOTE_REST] = { "note_rest", SHAPE_ROW, 0, { { "members", COLUMN_JSON } } },
+    [ORDER_CONTACT] = { "contact", SHAPE_ROW, PERSONAL, {
+        { "name", COLUMN_TEXT }, { "email", COLUMN_TEXT }, { "phone", COLUMN_TEXT },
+        { "language", COLUMN_TEXT } } },
+    [ORDER_ANSWERS] = { "answers", SHAPE_ROW, PERSONAL, { { "answers", COLUMN_JSON } } },
+    [ORDER_TICKET_DATA] = { "ticket_data", SHAPE_TICKETS, ERASED_BY_FORGET, {
+        { "data", COLUMN_JSON } } },
+    [ORDER_TICKET_ANSWERS] = { "ticket_answers", SHAPE_TICKETS, PERSONAL, {
+        { "answers", COLUMN_JSON } } },
+    [ORDER_REMOVED_PLACES] = { "removed_places", SHAPE_TICKETS, 0, {
+        { "event", COLUMN_TEXT }, { "seat", COLUMN_TEXT }, { "category", COLUMN_TEXT },
+        { "currency", COLUMN_TEXT } } },
+    [ORDER_TICKET_STATE] = { "ticket_state", SHAPE_ROW, NOT_COPIED_BY_SPLIT, {
+        { "state", COLUMN_TEXT } } },
+};
+/* clang-format on */
+
+const struct order_field_def *order_field_def(unsigned tag)
+{
+    return tag < ORDER_FIELDS_END && definitions[tag].name != NULL ? &definitions[tag] : NULL;
+}
+
+static bool is_number(const struct order_column *column)
+{
+    return column->type == COLUMN_INT || column->type == COLUMN_OPTIONAL_INT;
+}
+
+static struct reader reader_of(struct span bytes)
+{
+    const uint8_t *start = (const uint8_t *)(bytes.len > 0 ? bytes.data : "");
+    return (struct reader){ start, start + bytes.len, false };
+}
+
+/* ---- Rows ---- */
+
+/* Decodes one row. It sets r->failed for an unknown column, or for one that is present but zero or
+ * empty. */
+static void read_row(struct reader *r, const struct order_field_def *def, struct order_row *row)
+{
+    *row = (struct order_row){ 0 };
+    unsigned present = reader_u8(r);
+    for (unsigned i = 0; present != 0 && def->columns[i].name != NULL; i++, present >>= 1) {
+        if (!(present & 1)) {
+            continue;
+        }
+        if (is_number(&def->columns[i])) {
+            row->number[i] = reader_svarint(r);
+        } else {
+            row->text[i] = reader_bytes(r);
+        }
+        r->failed |= row->number[i] == 0 && row->text[i].len == 0;
+    }
+    r->failed |= present != 0;
+}
+
+bool order_row_next(enum order_field tag, struct span *value, struct order_row *row)
+{
+    struct reader r = reader_of(*value);
+    read_row(&r, &definitions[tag], row);
+    *value = r.failed ? SPAN_EMPTY : (struct span){ (const char *)r.p, (size_t)(r.end - r.p) };
+    return !r.failed;
+}
+
+void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row)
+{
+    const struct order_column *columns = definitions[tag].columns;
+    size_t start = out->len;
+    unsigned present = 0;
+    buf_put_u8(out, 0);
+    for (unsigned i = 0; columns[i].name != NULL; i++) {
+        if (is_number(&columns[i]) && row->number[i] != 0) {
+            buf_put_svarint(out, row->number[i]);
+            present |= 1u << i;
+        } else if (!is_number(&columns[i]) && row->text[i].len > 0) {
+            buf_put_span(out, row->text[i]);
+            present |= 1u << i;
+        }
+    }
+    if (!out->failed) {
+        out->data[start] = (uint8_t)present;
+    }
+}
+
+void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row)
+{
+    const struct order_column *columns = definitions[tag].columns;
+    buf_put_u8(out, '{');
+    for (unsigned i = 0; columns[i].name != NULL; i++) {
+        if (columns[i].type == COLUMN_INT || row->number[i] != 0) {
+            json_field_int(out, columns[i].name, row->number[i]);
+        } else if (row->text[i].len > 0 && columns[i].type == COLUMN_TEXT) {
+            json_field_string(out, columns[i].name, row->text[i]);
+        } else if (row->text[i].len > 0) {
+            json_put_key(out, columns[i].name);
+            buf_put(out, row->text[i].data, row->text[i].len);
+        }
+    }
+    buf_put_u8(out, '}');
+}
+
+void order_list_put_json(struct buf *out, enum order_field tag, struct span value)
+{
+    struct order_row row;
+    buf_put_u8(out, '[');
+    while (order_row_next(tag, &value, &row)) {
+        json_put_comma(out);
+        order_row_put_json(out, tag, &row);
+    }
+    buf_put_u8(out, ']');
+}
+
+/* ---- One row per ticket ---- */
+
+uint32_t places_tickets(const struct place *places, uint32_t count)
+{
+    uint32_t tickets = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        tickets += places[i].count;
+    }
+    return tickets;
+}
+
+void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
+{
+    struct reader r = reader_of(value);
+    for (uint32_t i = 0; i < tickets;) {
+        uint64_t run = reader_varint(&r);
+        struct span row = reader_bytes(&r);
+        for (run = r.failed ? tickets : run; run > 0 && i < tickets; run--) {
+            rows[i++] = row;
+        }
+    }
+}
+
+struct span order_ticket_row(struct span value, uint32_t ticket)
+{
+    struct reader r = reader_of(value);
+    for (uint64_t end = 0; !r.failed;) {
+        end += reader_varint(&r);
+        struct span row = reader_bytes(&r);
+        if (ticket < end) {
+            return row;
+        }
+    }
+    return SPAN_EMPTY;
+}
+
+void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets)
+{
+    while (tickets > 0 && rows[tickets - 1].len == 0) {
+        tickets--;
+    }
+    for (uint32_t first = 0, end = 0; first < tickets; first = end) {
+        while (end < tickets && span_eq(rows[end], rows[first])) {
+            end++;
+        }
+        buf_put_varint(out, end - first);
+        buf_put_span(out, rows[first]);
+    }
+}
+
+/* ---- Fields ---- */
+
+/* Reads the next field and returns its tag, or ORDER_FIELDS_END if there is none. */
+static unsigned next_field(struct reader *r, struct span *value)
+{
+    if (r->failed || r->p == r->end) {
+        return ORDER_FIELDS_END;
+    }
+    unsigned tag = *r->p++;
+    *value = reader_bytes(r);
+    r->failed |= tag >= ORDER_FIELDS_END;
+    return r->failed ? ORDER_FIELDS_END : tag;
+}
+
+struct span order_fields_find(struct span fields, enum order_field tag)
+{
+    struct reader r = reader_of(fields);
+    struct span value = SPAN_EMPTY;
+    unsigned found;
+    do {
+        found = next_field(&r, &value);
+    } while (found < (unsigned)tag);
+    return found == (unsigned)tag ? value : SPAN_EMPTY;
+}
+
+/* Returns whether the bytes are exactly one row or, if `many` is true, any number of rows. */
+static bool are_rows(const struct order_field_def *def, struct span bytes, bool many)
+{
+    struct reader r = reader_of(bytes);
+    struct order_row row;
+    do {
+        read_row(&r, def, &row);
+    } while (many && !r.failed && r.p < r.end);
+    return !r.failed && r.p == r.end;
+}
+
+/* Returns whether the bytes are runs that cover at most ORDER_SEATS_MAX tickets. */
+static bool are_runs(const struct order_field_def *def, struct span bytes)
+{
+    struct reader r = reader_of(bytes);
+    for (uint64_t left = ORDER_SEATS_MAX; r.p < r.end;) {
+        uint64_t run = reader_varint(&r);
+        struct span row = reader_bytes(&r);
+        if (r.failed || run == 0 || run > left || (row.len > 0 && !are_rows(def, row, false))) {
+            return false;
+        }
+        left -= run;
+    }
+    return true;
+}
+
+/* Returns whether a nonempty value has the shape of its field. */
+static bool is_value(const struct order_field_def *def, struct span value)
+{
+    return def->shape == SHAPE_TICKETS ? are_runs(def, value)
+                                       : are_rows(def, value, def->shape == SHAPE_LIST);
+}
+
+bool order_fields_valid(struct span fields, bool patch)
+{
+    struct reader r = reader_of(fields);
+    struct span value;
+    for (unsigned last = 0, tag; (tag = next_field(&r, &value)) != ORDER_FIELDS_END; last = tag) {
+        const struct order_field_def *def = order_field_def(tag);
+        if (def == NULL || tag <= last || !(value.len > 0 ? is_value(def, value) : patch)) {
+            return false;
+        }
+    }
+    return !r.failed && fields.len <= ORDER_FIELDS_BYTES_MAX;
+}
+
+size_t order_field_begin(struct buf *out, enum order_field tag)
+{
+    buf_put_u8(out, (uint8_t)tag);
+    buf_put_u8(out, 0); /* Most values are short enough for a length of one byte. */
+    return out->len;
+}
+
+void order_field_end(struct buf *out, size_t start)
+{
+    size_t len = out->len - start, extra = 0;
+    for (size_t rest = len >> 7; rest > 0; rest >>= 7) {
+        extra++;
+    }
+    if (!buf_reserve(out, extra)) {
+        return;
+    }
+    if (extra > 0) {
+        memmove(out->data + start + extra, out->data + start, len);
+        out->len += extra;
+    }
+    for (size_t i = 0; i <= extra; i++) {
+        out->data[start - 1 + i] = (uint8_t)((len >> (7 * i) & 0x7f) | (i < extra ? 0x80 : 0));
+    }
+}
+
+void order_fields_merge(struct buf *out, struct span fields, struct span patch)
+{
+    struct reader old = reader_of(fields), new = reader_of(patch);
+    struct span old_value = SPAN_EMPTY, new_value = SPAN_EMPTY;
+    unsigned old_tag = next_field(&old, &old_value), new_tag = next_field(&new, &new_value);
+    while (old_tag != ORDER_FIELDS_END || new_tag != ORDER_FIELDS_END) {
+        unsigned tag = old_tag < new_tag ? old_tag : new_tag;
+        struct span value = tag == new_tag ? new_value : old_value;
+        if (value.len > 0) {
+            buf_put_u8(out, (uint8_t)tag);
+            buf_put_span(out, value);
+        }
+        if (tag == old_tag) {
+            old_tag = next_field(&old, &old_value);
+        }
+        if (tag == new_tag) {
+            new_tag = next_field(&new, &new_value);
+        }
+    }
+}

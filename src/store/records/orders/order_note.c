@@ -1,0 +1,393 @@
+/* Reads the fields of orders from before feature level 3, and migrates those orders.
+ *
+ * Such an order keeps its charges, codes, refunds, check-ins and booking time in its note, a JSON
+ * object in the key-value data. This file converts between notes and typed fields, so that no other
+ * code depends on the JSON form. The leader does the conversion and logs the result.
+ *
+ * Policies can write to a note. Members that are unknown or malformed are therefore kept in the
+ * field ORDER_NOTE_REST. */
+#include "base/json.h"
+#include "base/json_read.h"
+#include "store/order_fields.h"
+#include "store/records/records.h"
+
+/* The most slots that one call of store_next_untyped() examines. */
+#define SCAN_SLOTS_MAX 4096
+
+#define GUEST_PREFIX "guest-"
+#define GUEST_DIGITS 32
+
+/* The name of each field in a note. */
+static const char *const member_names[ORDER_NOTE_REST] = {
+    [ORDER_CHARGES] = "charges",
+    [ORDER_CODES] = "codes",
+    [ORDER_REFUNDS] = "refunds",
+    [ORDER_CHECK_INS] = "admitted",
+};
+
+struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
+{
+    size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
+    size_t len = order.len < ID_BYTES_MAX ? order.len : ID_BYTES_MAX;
+    memcpy(out, ORDER_NOTE_PREFIX, prefix);
+    memcpy(out + prefix, order.data, len);
+    return span_make(out, prefix + len);
+}
+
+/* ---- From a note to fields ---- */
+
+/* A row that is being read from JSON. The scanner reuses its memory, so the texts are copied. */
+struct parsed_row {
+    enum order_field tag;
+    struct order_row row;
+    struct buf texts[ORDER_COLUMNS_MAX];
+};
+
+static void set_text(struct parsed_row *p, unsigned column, struct span text)
+{
+    buf_clear(&p->texts[column]);
+    buf_put(&p->texts[column], text.data, text.len);
+    p->row.text[column] = buf_span(&p->texts[column]);
+}
+
+/* Frees the copied texts, and marks `out` as failed if one of them could not be allocated. */
+static void parsed_row_free(struct parsed_row *p, struct buf *out)
+{
+    for (unsigned i = 0; i < ORDER_COLUMNS_MAX; i++) {
+        out->failed |= p->texts[i].failed;
+        buf_free(&p->texts[i]);
+    }
+}
+
+/* Reads the next JSON value and sets *raw to its source text. Returns its first token. */
+static enum json_token read_value(struct json_scan *scan, struct span *raw)
+{
+    const char *from = scan->p;
+    enum json_token first = json_next(scan);
+    return json_skip(scan, first, from, raw) ? first : JSON_FAILED;
+}
+
+/* Reads the next JSON value into a column. Returns false if it has the wrong type. */
+static bool read_column(struct json_scan *scan, struct parsed_row *p, unsigned column)
+{
+    struct span raw;
+    enum json_token token = read_value(scan, &raw);
+    enum order_column_type type = order_field_def(p->tag)->columns[column].type;
+    if (type == COLUMN_JSON && token != JSON_FAILED) {
+        p->row.text[column] = raw;
+    } else if (type == COLUMN_TEXT && token == JSON_STRING) {
+        set_text(p, column, scan->text);
+    } else if (type != COLUMN_TEXT && token == JSON_INT) {
+        p->row.number[column] = scan->integer;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Reads the members of an object, after its opening brace, into the columns with the same names.
+ * Other members are skipped. */
+static bool read_named_columns(struct json_scan *scan, struct parsed_row *p)
+{
+    const struct order_column *columns = order_field_def(p->tag)->columns;
+    enum json_token token;
+    while ((token = json_next(scan)) == JSON_KEY) {
+        unsigned i = 0;
+        struct span raw;
+        while (columns[i].name != NULL && !span_is(scan->text, columns[i].name)) {
+            i++;
+        }
+        if (columns[i].name != NULL ? !read_column(scan, p, i)
+                                    : read_value(scan, &raw) == JSON_FAILED) {
+            return false;
+        }
+    }
+    return token == JSON_OBJECT_END;
+}
+
+/* Reads a charge, [text, price, rate, event, flags], after its opening bracket. */
+static bool read_charge(struct json_scan *scan, struct parsed_row *p)
+{
+    bool ok = true;
+    for (unsigned i = CHARGE_TEXT; ok && i <= CHARGE_FLAGS; i++) {
+        ok = read_column(scan, p, i);
+    }
+    return ok && json_next(scan) == JSON_LIST_END;
+}
+
+/* Reads one element of a note's member, whose first token is `first`, into a row. */
+static bool read_element(struct json_scan *scan, enum json_token first, struct parsed_row *p)
+{
+    p->row = (struct order_row){ 0 };
+    if (p->tag == ORDER_CHARGES) {
+        return first == JSON_LIST && read_charge(scan, p);
+    }
+    if (p->tag == ORDER_REFUNDS) {
+        return first == JSON_OBJECT && read_named_columns(scan, p);
+    }
+    if (first != JSON_KEY) {
+        return false;
+    }
+    set_text(p, 0, scan->text); /* Codes and check-ins are objects, keyed by the first column. */
+    return p->tag == ORDER_CODES ? json_next(scan) == JSON_TRUE
+                                 : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
+}
+
+/* Appends the rows for one member of a note. Appends nothing and returns false if the member is
+ * malformed. */
+static bool convert_member(struct span json, enum order_field tag, struct buf *out)
+{
+    struct parsed_row p = { .tag = tag };
+    struct json_scan scan;
+    size_t start = out->len;
+    json_scan_init(&scan, json);
+    enum json_token token = json_next(&scan);
+    bool ok = token == JSON_LIST || token == JSON_OBJECT;
+    while (ok && (token = json_next(&scan)) != JSON_LIST_END && token != JSON_OBJECT_END) {
+        ok = read_element(&scan, token, &p);
+        order_row_put(out, tag, &p.row);
+    }
+    out->len = ok ? out->len : start;
+    out->failed |= scan.error.code == ERR_NOMEM;
+    parsed_row_free(&p, out);
+    json_scan_free(&scan);
+    return ok;
+}
+
+/* A note whose members have been converted, but not yet put in the order of their tags. */
+struct parsed_note {
+    struct buf values[ORDER_NOTE_REST];
+    struct buf rest; /* The other members as JSON, without the closing brace. */
+    uint64_t booked_ms;
+};
+
+/* Converts the member whose key the scanner has just returned. */
+static void read_member(struct json_scan *scan, struct parsed_note *note)
+{
+    unsigned tag = ORDER_CHARGES;
+    while (tag < ORDER_NOTE_REST && !span_is(scan->text, member_names[tag])) {
+        tag++;
+    }
+    bool is_time = span_is(scan->text, "booked_at");
+    size_t rest_len = note->rest.len;
+    buf_put_u8(&note->rest, rest_len == 0 ? '{' : ',');
+    json_put_string(&note->rest, scan->text);
+    struct span raw;
+    enum json_token first = read_value(scan, &raw);
+    if (is_time && first == JSON_INT && scan->integer > 0) {
+        note->booked_ms = (uint64_t)scan->integer;
+    } else if (first != JSON_FAILED &&
+               (tag == ORDER_NOTE_REST || !convert_member(raw, tag, &note->values[tag]))) {
+        buf_put_u8(&note->rest, ':');
+        buf_put(&note->rest, raw.data, raw.len);
+        return;
+    }
+    note->rest.len = rest_len;
+}
+
+uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
+{
+    struct parsed_note note = { 0 };
+    struct json_scan scan;
+    json_scan_init(&scan, json);
+    bool is_object = json_next(&scan) == JSON_OBJECT;
+    while (is_object && json_next(&scan) == JSON_KEY) {
+        read_member(&scan, &note);
+    }
+    for (unsigned tag = ORDER_CHARGES; tag < ORDER_NOTE_REST; tag++) {
+        if (patch || note.values[tag].len > 0) {
+            buf_put_u8(out, (uint8_t)tag);
+            buf_put_span(out, buf_span(&note.values[tag]));
+        }
+        out->failed |= note.values[tag].failed;
+        buf_free(&note.values[tag]);
+    }
+    if (patch || note.rest.len > 0) {
+        size_t start = order_field_begin(out, ORDER_NOTE_REST);
+        if (note.rest.len > 0) {
+            buf_put_u8(&note.rest, '}');
+            order_row_put(out, ORDER_NOTE_REST,
+                          &(struct order_row){ .text = { buf_span(&note.rest) } });
+        }
+        order_field_end(out, start);
+    }
+    out->failed |= note.rest.failed || scan.error.code == ERR_NOMEM;
+    buf_free(&note.rest);
+    json_scan_free(&scan);
+    return note.booked_ms;
+}
+
+/* ---- From fields to a note ---- */
+
+/* Appends one row of a charge, code or check-in in the form that a note uses. */
+static void put_element(struct buf *out, enum order_field tag, struct order_row *row)
+{
+    json_put_comma(out);
+    buf_put_str(out, tag == ORDER_CHARGES ? "[" : "");
+    json_put_string(out, row->text[0]);
+    if (tag == ORDER_CHARGES) {
+        for (unsigned i = CHARGE_PRICE; i <= CHARGE_FLAGS; i++) {
+            json_put_comma(out);
+            json_put_int(out, row->number[i]);
+        }
+        buf_put_u8(out, ']');
+    } else if (tag == ORDER_CODES) {
+        buf_put_str(out, ":true");
+    } else {
+        row->text[0] = SPAN_EMPTY;
+        buf_put_u8(out, ':');
+        order_row_put_json(out, tag, row);
+    }
+}
+
+/* Appends the member of a note that holds this nonempty field. */
+static void put_member(struct buf *out, enum order_field tag, struct span value)
+{
+    struct order_row row;
+    json_put_key(out, member_names[tag]);
+    if (tag == ORDER_REFUNDS) {
+        order_list_put_json(out, tag, value);
+        return;
+    }
+    buf_put_u8(out, tag == ORDER_CHARGES ? '[' : '{');
+    while (order_row_next(tag, &value, &row)) {
+        put_element(out, tag, &row);
+    }
+    buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
+}
+
+void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
+{
+    size_t start = out->len;
+    struct span rest = order_fields_find(fields, ORDER_NOTE_REST);
+    struct order_row row;
+    buf_put_u8(out, '{');
+    if (order_row_next(ORDER_NOTE_REST, &rest, &row) && row.text[0].len > 2) {
+        buf_put(out, row.text[0].data + 1, row.text[0].len - 2);
+    }
+    for (unsigned tag = ORDER_CHARGES; tag < ORDER_NOTE_REST; tag++) {
+        struct span value = order_fields_find(fields, tag);
+        if (value.len > 0) {
+            put_member(out, tag, value);
+        }
+    }
+    if (booked_ms > 0) {
+        json_field_int(out, "booked_at", (int64_t)booked_ms);
+    }
+    if (out->len == start + 1) {
+        out->len = start;
+    } else {
+        buf_put_u8(out, '}');
+    }
+}
+
+/* ---- Guests' contact details ---- */
+
+bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata)
+{
+    size_t prefix = sizeof GUEST_PREFIX - 1;
+    if (customer.len != prefix + GUEST_DIGITS || memcmp(customer.data, GUEST_PREFIX, prefix) != 0) {
+        return false;
+    }
+    struct parsed_row p = { .tag = ORDER_CONTACT };
+    struct json_scan scan;
+    json_scan_init(&scan, metadata);
+    bool found = json_next(&scan) == JSON_OBJECT && read_named_columns(&scan, &p) &&
+                 p.row.text[CONTACT_NAME].len + p.row.text[CONTACT_EMAIL].len > 0;
+    if (found) {
+        size_t start = order_field_begin(out, ORDER_CONTACT);
+        order_row_put(out, ORDER_CONTACT, &p.row);
+        order_field_end(out, start);
+    }
+    parsed_row_free(&p, out);
+    json_scan_free(&scan);
+    return found;
+}
+
+/* ---- Reading either form ---- */
+
+/* Converts the note and the guest's contact details of an order without ORDER_TYPED into the
+ * store's `converted` buffer. Returns the booking time in the note, or 0. */
+static uint64_t convert_order(const struct store *s, const struct order *o)
+{
+    /* The buffer is a cache, and not a part of the state. */
+    struct buf *out = &((struct store *)(uintptr_t)s)->converted;
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct span note;
+    uint64_t booked_ms = 0;
+    buf_clear(out);
+    if (store_kv(s, order_note_key(order_id(o), key), &note)) {
+        booked_ms = order_note_parse(note, false, out);
+    }
+    (void)order_put_guest_contact(out, order_customer(o), order_metadata(o));
+    return booked_ms;
+}
+
+struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
+{
+    if (order_typed(o) || tag > ORDER_CONTACT) {
+        return o->fields_len > 0 ? order_fields_find(order_fields(o), tag) : SPAN_EMPTY;
+    }
+    (void)convert_order(s, o);
+    return s->converted.failed ? SPAN_EMPTY : order_fields_find(buf_span(&s->converted), tag);
+}
+
+bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
+                     struct order_row *row)
+{
+    struct span value = store_order_field(s, o, tag);
+    return order_row_next(tag, &value, row);
+}
+
+/* Returns the booking time of an order without ORDER_TYPED. Its note has the time only if the order
+ * has changed since it was booked. */
+static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
+{
+    if (o->status == ORDER_BOOKED) {
+        return noted_ms != 0 ? noted_ms : o->changed_ms;
+    }
+    return o->status == ORDER_CANCELLED ? noted_ms : 0;
+}
+
+uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
+{
+    return order_typed(o) ? o->booked_ms : untyped_booked_ms(o, convert_order(s, o));
+}
+
+/* ---- Migration ---- */
+
+uint64_t store_untyped_orders(const struct store *s) { return s->orders_untyped; }
+
+const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
+{
+    for (int i = 0; i < SCAN_SLOTS_MAX && s->orders_untyped > 0; i++) {
+        *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1;
+        const struct order *o = record_at(s, *cursor)->v;
+        if (o != NULL && !order_typed(o)) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+int store_migrate_order(struct store *s, const struct order *o, struct error *e)
+{
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct span note;
+    struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
+    struct effect migrate = { .kind = EFFECT_ORDER_MIGRATE, .id = order_id(o) };
+    migrate.time_ms = untyped_booked_ms(o, convert_order(s, o));
+    migrate.fields = buf_span(&s->converted);
+    if (s->converted.failed) {
+        return no_memory(e);
+    }
+    size_t mark = store_tx_mark(s);
+    int rc = store_do(s, &migrate, e);
+    if (rc == 0 && store_kv(s, drop_note.id, &note)) {
+        rc = store_do(s, &drop_note, e);
+    }
+    if (rc != 0) {
+        store_tx_undo_to(s, mark);
+    }
+    return rc;
+}
