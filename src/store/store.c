@@ -83,6 +83,7 @@ void store_free(struct store *s)
         policy_unref(s, s->policies[i]);
     }
     results_close(s);
+    ledger_close(s);
     heap_close(s, &s->held);
     heap_close(s, &s->ended);
     slab_free(&s->slab, s->changed_slots, sizeof *s->changed_slots * s->changed_words);

@@ -29,7 +29,8 @@
  *   S4 An order has an expiry time, and is in the expiry queue, exactly if it is held.
  *   S5 A hold that is past its expiry time is never confirmed or extended.
  *   S6 Undoing a change restores the digest exactly.
- *   S7 An area's capacity is exceeded only by effects that allow overbooking. */
+ *   S7 An area's capacity is exceeded only by effects that allow overbooking.
+ * The invariants of the ledger are in ledger/ledger.h. */
 #ifndef USHER_STORE_H
 #define USHER_STORE_H
 

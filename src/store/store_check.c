@@ -337,7 +337,7 @@ static uint64_t sum_tree(const struct tree_node *root, int kind)
 uint64_t digest_sum(const struct store *s)
 {
     uint64_t sum = sum_tree(s->kv, SEED_KV) + sum_tree(s->charts, SEED_CHART) +
-                   sum_tree(s->blobs, SEED_RECORD);
+                   sum_tree(s->blobs, SEED_RECORD) + ledger_digest_sum(s);
     for (uint32_t slot = 1; slot < s->records.next; slot++) {
         const struct order_record *r = record_at(s, slot);
         sum += r->v != NULL ? order_hash(r->v, r->serial) : 0;
@@ -382,6 +382,9 @@ int store_check(const struct store *s, struct error *e)
     }
     if (rc == 0 && taken != seats) {
         rc = fail_invariant(e, "S1", "some taken seats belong to no order", span_of("seats"));
+    }
+    if (rc == 0) {
+        rc = ledger_check(s, e);
     }
     if (rc == 0 && digest_sum(s) != s->sum) {
         rc = fail_invariant(e, "S6", "the digest does not match the state", span_of("digest"));

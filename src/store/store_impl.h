@@ -11,6 +11,7 @@
 #define USHER_STORE_STORE_IMPL_H
 
 #include "base/error.h"
+#include "store/ledger/ledger_impl.h"
 #include "store/records/objects.h"
 
 /* Debug and sanitizer builds verify the objects that a transaction touched when it ends. */
@@ -54,6 +55,7 @@ struct store {
     struct policy_object *policies[POLICIES_KEPT]; /* Oldest first. */
     uint32_t policies_len;
     struct ring results;
+    struct ledger ledger;
 
     /* Ring buffer of uncommitted groups, oldest first. The newest may still be open. */
     struct undo_group *groups;
@@ -85,7 +87,8 @@ enum {
     SEED_NAME,
     SEED_POLICY,
     SEED_RECORD,
-    SEED_CUSTOMER
+    SEED_CUSTOMER,
+    SEED_LEDGER
 };
 /* Defined in store_check.c. */
 int check_order(const struct store *s, uint32_t slot, struct error *e);

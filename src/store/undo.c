@@ -114,6 +114,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
         break;
     case UNDO_RESULT: results_link(s, forward); break;
     case UNDO_RESULT_DROP: (forward ? results_drop : results_restore)(s, u->word); break;
+    case UNDO_LEDGER: ledger_link(s, u->number, u->word, u->flags_new != 0, forward); break;
     case UNDO_NAME: name_link(s, u->new.p, forward); break;
     case UNDO_POLICY: (forward ? policy_push : policy_pop)(s, u->new.p, u->old.p); break;
     }
@@ -150,6 +151,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
         }
         break;
     case UNDO_RESULT:
+    case UNDO_LEDGER:
     case UNDO_SEAT:
     case UNDO_TOUCH: break;
     }
@@ -179,6 +181,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_CHART:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:
+    case UNDO_LEDGER:
     case UNDO_NAME:
     case UNDO_POLICY:
     /* These objects are immutable or were written when the snapshot began (snapshot_write.c). */

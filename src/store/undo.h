@@ -18,6 +18,9 @@ enum undo_kind {
     UNDO_NAME,        /* A name was interned. */
     UNDO_POLICY,      /* A policy was added. `old` is the policy that it evicted, if any. */
     UNDO_RECORD,
+    /* A ledger entry was added for the order in slot `number`, whose previous entry is `word`.
+     * `flags_new` is 1 if a refund is owed to the order. */
+    UNDO_LEDGER,
 };
 
 struct undo {

@@ -39,7 +39,8 @@
     X(EFFECT_EVENT_RECHART, 23) /* changes the chart, with a seat map (level 2) */                 \
     X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */             \
     X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (level 3) */               \
-    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */
+    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */              \
+    X(EFFECT_LEDGER, 28)        /* records a sale, payment, refund or transfer (level 3) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -99,6 +100,12 @@ struct effect {
     /* Level 3. Take: the order gets ORDER_TYPED. Event remove: its orders keep their places' names.
      */
     bool typed;
+    /* Ledger (ledger.h): `code` is an enum ledger_kind, `price` the amount, `text` the reference,
+     * `number` the payment to refund or transfer, `id2` the order that receives a transfer, and
+     * `time_ms` an earlier date. The store derives the sale lines from the order. */
+    bool elsewhere;     /* A sale or payment: the new value of account.elsewhere. */
+    int64_t kept;       /* A sale or payment: the amount to add to account.kept. */
+    struct span method; /* Empty for LEDGER_ELSEWHERE. */
 };
 
 struct store;

@@ -40,6 +40,7 @@ static const do_function functions[] = {
     [EFFECT_GIVE] = do_give,
     [EFFECT_ORDER_FIELDS] = do_order_fields,
     [EFFECT_ORDER_MIGRATE] = do_order_fields,
+    [EFFECT_LEDGER] = do_ledger,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)

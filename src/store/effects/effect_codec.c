@@ -38,6 +38,7 @@ enum member {
     M_USER,
     M_REQUEST,
     M_FIELDS,
+    M_METHOD,
     M_SHA256,
     M_SPAN_LAST = M_SHA256,
     M_SET,
@@ -47,12 +48,14 @@ enum member {
     M_TIME,
     M_ARGS,
     M_PRICE,
+    M_KEPT,
     M_CODE,
     M_OPEN,
     M_UNJUDGED,
     M_OVERBOOK,
     M_LATE,
     M_TYPED,
+    M_ELSEWHERE,
     M_PLACES,
 };
 
@@ -88,6 +91,8 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_GIVE] = { M_ID, M_CUSTOMER },
     [EFFECT_ORDER_FIELDS] = { M_ID, M_FIELDS, M_TIME },
     [EFFECT_ORDER_MIGRATE] = { M_ID, M_FIELDS, M_TIME },
+    [EFFECT_LEDGER] = { M_ID, M_CODE, M_PRICE, M_USER, M_ELSEWHERE, M_METHOD, M_TEXT, M_NUMBER,
+                        M_ID2, M_KEPT, M_TIME },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 
@@ -108,6 +113,7 @@ static struct span *span_member(struct effect *f, enum member m)
     case M_USER: return &f->user;
     case M_REQUEST: return &f->request;
     case M_FIELDS: return &f->fields;
+    case M_METHOD: return &f->method;
     default: return &f->sha256;
     }
 }
@@ -120,6 +126,7 @@ static bool *flag_member(struct effect *f, enum member m)
     case M_OVERBOOK: return &f->overbook;
     case M_LATE: return &f->late;
     case M_TYPED: return &f->typed;
+    case M_ELSEWHERE: return &f->elsewhere;
     default: return NULL;
     }
 }
@@ -143,12 +150,14 @@ static bool is_present(const struct effect *f, enum member m)
     case M_TIME: return f->time_ms != 0;
     case M_ARGS: return f->args_digest != 0;
     case M_PRICE: return f->price != 0;
+    case M_KEPT: return f->kept != 0;
     case M_CODE: return f->code != 0;
     case M_PLACES: return f->places_count != 0;
     case M_OPEN:
     case M_UNJUDGED:
     case M_OVERBOOK:
     case M_TYPED:
+    case M_ELSEWHERE:
     case M_LATE: return *flag_member(without_const(f), m);
     default: return span_member(without_const(f), m)->len != 0;
     }
@@ -194,12 +203,14 @@ static void put_member(const struct effect *f, enum member m, struct buf *out)
     case M_TIME: buf_put_varint(out, f->time_ms); break;
     case M_ARGS: buf_put_u64(out, f->args_digest); break;
     case M_PRICE: buf_put_svarint(out, f->price); break;
+    case M_KEPT: buf_put_varint(out, (uint64_t)f->kept); break;
     case M_CODE: buf_put_varint(out, (uint64_t)f->code); break;
     case M_PLACES: put_places(f, out); break;
     case M_OPEN:
     case M_UNJUDGED:
     case M_OVERBOOK:
     case M_TYPED:
+    case M_ELSEWHERE:
     case M_LATE: break;
     default: buf_put_span(out, *span_member(without_const(f), m)); break;
     }
@@ -302,6 +313,7 @@ static void get_member(struct reader *r, struct effect *f, enum member m, struct
     case M_VERSION: f->version = (uint32_t)get_nonzero(r, UINT32_MAX); break;
     case M_UNTIL: f->until_ms = get_nonzero(r, UINT64_MAX); break;
     case M_TIME: f->time_ms = get_nonzero(r, UINT64_MAX); break;
+    case M_KEPT: f->kept = (int64_t)get_nonzero(r, INT64_MAX); break;
     case M_CODE: f->code = (int)get_nonzero(r, CODE_MAX); break;
     case M_PLACES: get_places(r, f, scratch); break;
     case M_ARGS:
@@ -316,6 +328,7 @@ static void get_member(struct reader *r, struct effect *f, enum member m, struct
     case M_UNJUDGED:
     case M_OVERBOOK:
     case M_TYPED:
+    case M_ELSEWHERE:
     case M_LATE: *flag_member(f, m) = true; break;
     default: {
         struct span s = reader_bytes(r);

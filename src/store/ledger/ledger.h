@@ -13,7 +13,17 @@
 #ifndef USHER_STORE_LEDGER_H
 #define USHER_STORE_LEDGER_H
 
+#include "base/limits.h"
 #include "store/store.h"
+
+/* Serials have 32 bits. Memory runs out long before this. */
+#define LEDGER_ENTRIES_MAX         4000000000u
+/* The most that one order may have received in total, so that no sum overflows. */
+#define LEDGER_TOTAL_MAX           (1000 * PRICE_MAX)
+/* An entry must fit into one block of a snapshot. Further lines go into further entries. */
+#define LEDGER_LINES_MAX           256
+#define LEDGER_METHOD_BYTES_MAX    64
+#define LEDGER_REFERENCE_BYTES_MAX 255
 
 /* These numbers are stored, so they must never change. */
 enum ledger_kind {
@@ -30,7 +40,7 @@ enum ledger_kind {
 #define LEDGER_ELSEWHERE "elsewhere"
 
 /* The running totals of one order. None is negative. */
-struct account {
+struct ledger_account {
     int64_t paid;     /* Payments and transfers, less the refunds that are owed or made. */
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
@@ -54,7 +64,7 @@ struct ledger_entry {
     /* The change in what the order has earned, which is negative for a cancellation. It is the sum
      * of the lines plus the change in charges, discounts and adjustments. */
     int64_t sold;
-    struct account account; /* The order's totals after this entry. */
+    struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
     struct span event;    /* The ID of the order's first event. */
     struct span currency; /* Empty if the event has none. */
@@ -91,11 +101,18 @@ uint32_t ledger_next_owing(const struct store *s, uint32_t after);
  * order has been dropped, this scans two bytes per entry of the ledger. */
 uint32_t ledger_newest(const struct store *s, struct span order);
 
+/* The part of an order's `paid` and `owed` totals that comes from one payment. */
+struct payment_share {
+    int64_t paid, owed;
+};
+/* Returns the share of a payment in the order whose newest entry is `newest`. */
+struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment);
+
 /* Returns an order's totals. A booked order without entries is from before feature level 3, and
  * counts as paid elsewhere. */
-struct account order_account(const struct store *s, const struct order *o);
+struct ledger_account order_account(const struct store *s, const struct order *o);
 /* Returns what the customer still has to pay. */
-static inline int64_t order_balance(const struct order *o, const struct account *a)
+static inline int64_t order_balance(const struct order *o, const struct ledger_account *a)
 {
     return (order_live(o) && o->price > 0 ? o->price : 0) + a->kept - a->paid;
 }

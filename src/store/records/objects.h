@@ -21,6 +21,8 @@ struct order_record {
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;                        /* Overflow link of the hash table by ID. */
+    uint32_t ledger;                       /* Serial of the order's newest ledger entry, or 0. */
+    uint32_t unused;                       /* Keeps `pos` in the last four bytes. */
     /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
     uint32_t pos;
 };

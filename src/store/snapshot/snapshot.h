@@ -12,8 +12,8 @@
  *           blocks of another large object may not.
  *   END     The last block: the number of objects of each kind.
  *
- * Names and results are written in order. Other items can appear in any order, because the old
- * version of an object is written as soon as the store changes it. */
+ * Names, results and ledger entries are written in order. Other items can appear in any order,
+ * because the old version of an object is written as soon as the store changes it. */
 #ifndef USHER_STORE_SNAPSHOT_H
 #define USHER_STORE_SNAPSHOT_H
 
@@ -44,8 +44,15 @@ enum item_kind {
     ITEM_ORDER,
     ITEM_KV,
     ITEM_RESULT,
+    ITEM_LEDGER,
     ITEM_KINDS
 };
+
+/* Returns how many kinds the END block counts. Without a ledger, it is what version 0.2.0 reads. */
+static inline int item_kinds_counted(const uint64_t counts[ITEM_KINDS])
+{
+    return counts[ITEM_LEDGER] > 0 ? ITEM_KINDS : ITEM_LEDGER;
+}
 
 struct snapshot_meta {
     uint64_t time_ms, index, next_serial, digest;

@@ -258,6 +258,7 @@ int loader_link(struct store_loader *l, struct error *e)
     s->next_serial = l->meta.next_serial;
     s->next_event = l->meta.next_event;
     link_results(l);
+    ledger_link_orders(s);
     if (store_digest(s) != l->meta.digest) {
         return loader_corrupt(e, "the loaded state does not match the snapshot's digest");
     }

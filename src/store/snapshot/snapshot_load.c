@@ -213,6 +213,7 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
         case ITEM_BLOCKED: rc = load_blocked(l, r, e); break;
         case ITEM_ORDER: rc = load_order(l, r, e); break;
         case ITEM_KV: rc = load_kv(l, r, e); break;
+        case ITEM_LEDGER: rc = ledger_load(l->store, reader_bytes(r), e); break;
         case ITEM_RESULT: rc = load_result(l, r, e); break;
         default: return loader_corrupt(e, "unknown kind of object");
         }
@@ -271,8 +272,9 @@ static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
 
 static int load_counts(struct store_loader *l, struct reader *r, struct error *e)
 {
-    bool same = !l->blob_open && reader_left(r) == sizeof l->counts;
-    for (int i = 0; same && i < ITEM_KINDS; i++) {
+    int kinds = item_kinds_counted(l->counts);
+    bool same = !l->blob_open && reader_left(r) == (size_t)kinds * sizeof l->counts[0];
+    for (int i = 0; same && i < kinds; i++) {
         same = reader_u64(r) == l->counts[i];
     }
     if (!same) {

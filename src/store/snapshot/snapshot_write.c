@@ -12,6 +12,7 @@
  *                     seats. Other seats and all counts are derived from the orders.
  *   kv                An epoch number in each node. New nodes start with the current epoch.
  *   results           Immutable. The ring keeps them until the cursor has passed.
+ *   ledger entries    Immutable. Those that existed at the beginning are written.
  *   names             Immutable. Those that existed at the beginning are written.
  *   charts, policies  Immutable. The snapshot holds a reference to each.
  *   cluster records   There are few, so they are written at the beginning.
@@ -31,6 +32,7 @@
 #define STEP_SLOTS   4096
 #define STEP_KV      64
 #define STEP_RESULTS 512
+#define STEP_LEDGER  512
 #define STEP_NAMES   256
 #define STEP_EVENTS  64
 #define STEP_NUMBERS 4096
@@ -43,6 +45,7 @@ enum phase {
     PHASE_ORDERS,
     PHASE_KV,
     PHASE_RESULTS,
+    PHASE_LEDGER,
     PHASE_END,
     PHASE_DONE
 };
@@ -72,6 +75,7 @@ struct snapshot {
     char key[KV_KEY_BYTES_MAX];
     size_t key_len;
     uint64_t result, results_end;
+    uint32_t ledger_written, ledger_end;
 };
 
 /* ---- Blocks ---- */
@@ -250,6 +254,7 @@ static bool start_snapshot(struct snapshot *n)
     n->name = n->slot = n->event = 1;
     n->result = s->results.head;
     n->results_end = s->results.tail;
+    n->ledger_end = ledger_count(s);
     if (!reference_shared_objects(n)) {
         return false;
     }
@@ -456,11 +461,23 @@ static void step_results(struct snapshot *n)
     }
 }
 
+static void step_ledger(struct snapshot *n)
+{
+    for (int i = 0; i < STEP_LEDGER && n->ledger_written < n->ledger_end; i++) {
+        buf_put_u8(&n->items, ITEM_LEDGER);
+        buf_put_span(&n->items, ledger_bytes(n->store, ++n->ledger_written));
+        item_done(n, ITEM_LEDGER);
+    }
+    if (n->ledger_written == n->ledger_end) {
+        n->phase++;
+    }
+}
+
 static void step_end(struct snapshot *n)
 {
     struct buf counts = BUF_INIT;
     seal_items(n);
-    for (int i = 0; i < ITEM_KINDS; i++) {
+    for (int i = 0; i < item_kinds_counted(n->counts); i++) {
         buf_put_u64(&counts, n->counts[i]);
     }
     n->failed |= counts.failed;
@@ -481,6 +498,7 @@ static void write_step(struct snapshot *n)
     case PHASE_ORDERS: step_orders(n); break;
     case PHASE_KV: step_kv(n); break;
     case PHASE_RESULTS: step_results(n); break;
+    case PHASE_LEDGER: step_ledger(n); break;
     case PHASE_END: step_end(n); break;
     case PHASE_DONE: break;
     }

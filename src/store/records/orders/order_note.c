@@ -386,6 +386,16 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     if (rc == 0 && store_kv(s, drop_note.id, &note)) {
         rc = store_do(s, &drop_note, e);
     }
+    if (rc == 0 &&
+        o->status == ORDER_BOOKED) { /* It counts as paid elsewhere when it was booked. */
+        struct effect sale = { .kind = EFFECT_LEDGER,
+                               .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,
+                               .id = migrate.id,
+                               .price = o->price > 0 ? o->price : 0,
+                               .time_ms = migrate.time_ms < s->time_ms ? migrate.time_ms : 0,
+                               .elsewhere = true };
+        rc = store_do(s, &sale, e);
+    }
     if (rc != 0) {
         store_tx_undo_to(s, mark);
     }

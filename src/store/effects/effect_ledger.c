@@ -1,0 +1,257 @@
+/* Implements EFFECT_LEDGER, which appends entries to the ledger.
+ *
+ * The effect specifies only the money. The store derives the sale itself, as the difference between
+ * the order's current tickets and those that its earlier entries record. The sale lines of an order
+ * therefore always add up to its tickets. */
+#include "store/effects/effects_impl.h"
+
+#include "base/text.h"
+
+/* ---- Deriving the sale ---- */
+
+static struct ledger_line *total_at(struct ledger *l, size_t i)
+{
+    return (struct ledger_line *)(void *)l->totals.data + i;
+}
+
+static size_t totals_count(const struct ledger *l)
+{
+    return l->totals.len / sizeof(struct ledger_line);
+}
+
+/* Adds a line to the total with the same event, category and ticket type. */
+static void add_to_totals(struct ledger *l, const struct ledger_line *line)
+{
+    for (size_t i = totals_count(l); i-- > 0;) {
+        struct ledger_line *total = total_at(l, i);
+        if (span_eq(total->type, line->type) && span_eq(total->category, line->category) &&
+            span_eq(total->event, line->event)) {
+            total->count += line->count;
+            total->amount += line->amount;
+            return;
+        }
+    }
+    buf_put(&l->totals, line, sizeof *line);
+}
+
+static void add_booked_places(struct store *s, const struct order *o)
+{
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        const struct place *p = &o->places[i];
+        const struct event *ev = &event_at(s, p->event)->pub;
+        uint32_t category = p->number & PLACE_AREA
+                                ? chart_area(ev->chart, p->number & ~PLACE_AREA).category
+                                : chart_seat_category(ev->chart, p->number);
+        struct ledger_line line = { .event = ev->id,
+                                    .category = chart_category_name(ev->chart, category),
+                                    .type = store_name(s, p->type),
+                                    .count = p->count,
+                                    .amount = p->price };
+        add_to_totals(&s->ledger, &line);
+    }
+}
+
+/* Sets entry->sold and entry->lines to the part of the order's sale that is not yet recorded.
+ * Returns false if there are more lines than one entry may have. `o` is NULL for a dropped order.
+ */
+static bool derive_sale(struct store *s, const struct order *o, struct ledger_entry *entry)
+{
+    struct ledger *l = &s->ledger;
+    struct ledger_entry earlier;
+    struct ledger_line line;
+    buf_clear(&l->totals);
+    buf_clear(&l->lines);
+    entry->sold = entry->account.kept;
+    if (o != NULL && o->status == ORDER_BOOKED) {
+        entry->sold += o->price;
+        add_booked_places(s, o);
+    }
+    for (uint32_t serial = entry->previous; serial != 0; serial = earlier.previous) {
+        ledger_read(s, serial, &earlier);
+        entry->sold -= earlier.sold;
+        while (ledger_next_line(&earlier, &line)) {
+            line.count = -line.count;
+            line.amount = -line.amount;
+            add_to_totals(l, &line);
+        }
+    }
+    size_t lines = 0;
+    for (size_t i = 0; i < totals_count(l); i++) {
+        const struct ledger_line *total = total_at(l, i);
+        if (total->count == 0 && total->amount == 0) {
+            continue;
+        }
+        if (++lines <= LEDGER_LINES_MAX) {
+            ledger_encode_line(total, entry->event, &l->lines);
+        } else {
+            entry->sold -= total->amount;
+        }
+    }
+    entry->lines = buf_span(&l->lines);
+    return lines <= LEDGER_LINES_MAX;
+}
+
+/* ---- Writing entries ---- */
+
+/* Sets the entry's event and currency from a live order, if that has them. */
+static void set_event_and_currency(const struct store *s, const struct order *o,
+                                   struct ledger_entry *entry)
+{
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        const struct event *ev = store_event_number(s, o->places[i].event);
+        if (ev != NULL && i == 0) {
+            entry->event = ev->id;
+        }
+        if (ev != NULL && ev->currency.len > 0) {
+            entry->currency = ev->currency;
+            return;
+        }
+    }
+}
+
+/* Fills in a new entry of order `id` from the effect and the order, and sets *slot to the order's
+ * slot, or to 0 if it has been dropped. */
+static int begin_entry(struct store *s, const struct effect *f, struct span id,
+                       struct ledger_entry *entry, uint32_t *slot, struct error *e)
+{
+    *slot = order_find(s, id);
+    const struct order_record *r = *slot != 0 ? record_at(s, *slot) : NULL;
+    uint32_t previous = r != NULL ? r->ledger : ledger_newest(s, id);
+    *entry = (struct ledger_entry){ .order = id, .order_serial = r != NULL ? r->serial : 0 };
+    if (r == NULL && previous == 0) {
+        return fail_no_order(id, e);
+    }
+    if (s->ledger.count == LEDGER_ENTRIES_MAX) {
+        return error_set(e, ERR_LIMIT, "the ledger is full");
+    }
+    if (previous != 0) {
+        struct ledger_entry before;
+        ledger_read(s, previous, &before);
+        entry->order_serial = before.order_serial;
+        entry->event = before.event;
+        entry->currency = before.currency;
+        entry->account = before.account;
+    }
+    if (r != NULL && (previous == 0 || order_live(r->v))) {
+        set_event_and_currency(s, r->v, entry);
+    }
+    entry->serial = s->ledger.count + 1;
+    entry->previous = previous;
+    entry->recorded_ms = s->time_ms;
+    entry->time_ms = f->time_ms != 0 ? f->time_ms : s->time_ms;
+    entry->user = f->user;
+    return 0;
+}
+
+/* Validates an entry and appends it to the ledger. */
+static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *entry, struct error *e)
+{
+    struct ledger *l = &s->ledger;
+    int rc = ledger_admit(s, entry, e);
+    if (rc != 0) {
+        return rc;
+    }
+    buf_clear(&l->entry);
+    ledger_encode(entry, &l->entry);
+    if (l->entry.failed || l->lines.failed || l->totals.failed || !undo_reserve(s, 1) ||
+        !ledger_stage(s, entry, buf_span(&l->entry))) {
+        buf_clear(&l->lines);
+        buf_clear(&l->totals);
+        return no_memory(e);
+    }
+    apply_change(s, (struct undo){ .kind = UNDO_LEDGER,
+                                   .flags_new = entry->account.owed > 0,
+                                   .number = slot,
+                                   .word = entry->previous });
+    return 0;
+}
+
+static void set_money(const struct effect *f, enum ledger_kind kind, struct ledger_entry *entry)
+{
+    entry->kind = kind;
+    entry->amount = f->price;
+    entry->payment = kind == LEDGER_PAYMENT ? entry->serial : f->number;
+    entry->method = f->method;
+    entry->reference = f->text;
+}
+
+/* Records the order's unrecorded sale, if it has one, together with the effect's payment. */
+static int record_sale(struct store *s, const struct effect *f, struct error *e)
+{
+    int rc = 0;
+    for (bool first = true, complete = false; rc == 0 && !complete; first = false) {
+        struct ledger_entry entry;
+        uint32_t slot;
+        rc = begin_entry(s, f, f->id, &entry, &slot, e);
+        if (rc != 0) {
+            return rc;
+        }
+        bool was_elsewhere = entry.account.elsewhere;
+        entry.account.elsewhere = f->elsewhere;
+        if (first) {
+            entry.account.kept += f->kept;
+        }
+        if (first && f->code == LEDGER_PAYMENT) {
+            set_money(f, LEDGER_PAYMENT, &entry);
+        }
+        complete = derive_sale(s, slot != 0 ? record_at(s, slot)->v : NULL, &entry);
+        if (s->ledger.totals.failed || s->ledger.lines.failed) {
+            return no_memory(e);
+        }
+        if (entry.kind == LEDGER_PAYMENT || entry.sold != 0 || entry.lines.len > 0 ||
+            (first && (f->kept != 0 || entry.account.elsewhere != was_elsewhere))) {
+            rc = append_entry(s, slot, &entry, e);
+        }
+    }
+    return rc;
+}
+
+/* Records a refund, or one side of a transfer, for the order `id`. */
+static int record_movement(struct store *s, const struct effect *f, enum ledger_kind kind,
+                           struct span id, struct span other, struct error *e)
+{
+    struct ledger_entry entry;
+    uint32_t slot;
+    int rc = begin_entry(s, f, id, &entry, &slot, e);
+    set_money(f, kind, &entry);
+    entry.other_order = other;
+    return rc != 0 ? rc : append_entry(s, slot, &entry, e);
+}
+
+static int check_details(const struct store *s, const struct effect *f, struct error *e)
+{
+    if (f->time_ms > s->time_ms) {
+        return error_set(e, ERR_BADARG, "the date must not be in the future");
+    }
+    if (f->method.len > LEDGER_METHOD_BYTES_MAX || (f->method.len > 0 && !text_is_id(f->method))) {
+        return error_set(e, ERR_BADARG, "the payment method must be an ID of at most %d bytes",
+                         LEDGER_METHOD_BYTES_MAX);
+    }
+    if (f->text.len > LEDGER_REFERENCE_BYTES_MAX || (f->text.len > 0 && !text_is_utf8(f->text))) {
+        return error_set(e, ERR_BADARG, "the reference must be text of at most %d bytes",
+                         LEDGER_REFERENCE_BYTES_MAX);
+    }
+    if (f->user.len > NAME_BYTES_MAX || f->kept < 0 || f->kept > PRICE_MAX) {
+        return error_set(e, ERR_BADARG, "the ledger entry is out of range");
+    }
+    return 0;
+}
+
+int do_ledger(struct store *s, const struct effect *f, struct error *e)
+{
+    int rc = check_details(s, f, e);
+    if (rc != 0) {
+        return rc;
+    }
+    switch (f->code) {
+    case LEDGER_SALE:
+    case LEDGER_PAYMENT: return record_sale(s, f, e);
+    case LEDGER_REFUND_OWED:
+    case LEDGER_REFUND:
+        return record_movement(s, f, (enum ledger_kind)f->code, f->id, SPAN_EMPTY, e);
+    case LEDGER_TRANSFER_OUT:
+        rc = record_movement(s, f, LEDGER_TRANSFER_OUT, f->id, f->id2, e);
+        return rc != 0 ? rc : record_movement(s, f, LEDGER_TRANSFER_IN, f->id2, f->id, e);
+    default: return error_set(e, ERR_BADARG, "no kind of ledger entry has number %d", f->code);
+    }
+}

@@ -1,0 +1,259 @@
+/* Stores the ledger's encoded entries and finds them by serial, order, period or owed refund.
+ *
+ * Undo only lowers the count and leaves the bytes in place, so replaying an entry needs no memory.
+ * Each page has small indexes, which are derived from its entries and are not in the digest. */
+#include "store/ledger/ledger_impl.h"
+
+#include "store/records/records.h"
+
+#define PAGE_ENTRIES 256u
+
+struct ledger_page {
+    char *data;
+    uint32_t cap;
+    /* No entry's time is outside these bounds. An undo does not narrow them. */
+    uint64_t earliest_ms, latest_ms;
+    /* One bit per entry. It is set if the entry is its order's newest and a refund is owed. */
+    uint64_t owing[PAGE_ENTRIES / 64];
+    uint32_t end[PAGE_ENTRIES]; /* The offset in `data` at which each entry ends. */
+    uint16_t tag[PAGE_ENTRIES]; /* Part of the hash of each entry's order ID. */
+};
+
+static struct ledger_page *page_of(const struct store *s, uint32_t serial)
+{
+    return s->ledger.pages[(serial - 1) / PAGE_ENTRIES];
+}
+
+static uint32_t position_in_page(uint32_t serial) { return (serial - 1) % PAGE_ENTRIES; }
+
+static uint32_t start_of(const struct ledger_page *page, uint32_t position)
+{
+    return position > 0 ? page->end[position - 1] : 0;
+}
+
+static uint16_t tag_of(struct span order) { return (uint16_t)hash64(order.data, order.len); }
+
+void ledger_close(struct store *s)
+{
+    struct ledger *l = &s->ledger;
+    for (uint32_t i = 0; i < l->pages_len; i++) {
+        slab_free(&s->slab, l->pages[i]->data, l->pages[i]->cap);
+        slab_free(&s->slab, l->pages[i], sizeof(struct ledger_page));
+    }
+    slab_free(&s->slab, l->pages, sizeof(void *) * l->pages_cap);
+    buf_free(&l->entry);
+    buf_free(&l->lines);
+    buf_free(&l->totals);
+}
+
+/* ---- Writing ---- */
+
+/* Appends an empty page. Returns false if out of memory. */
+static bool add_page(struct store *s)
+{
+    struct ledger *l = &s->ledger;
+    if (l->pages_len == l->pages_cap) {
+        uint32_t cap = l->pages_cap == 0 ? 4 : l->pages_cap * 2;
+        struct ledger_page **pages = slab_alloc(&s->slab, sizeof(void *) * cap);
+        if (pages == NULL) {
+            return false;
+        }
+        if (l->pages_len > 0) {
+            memcpy(pages, l->pages, sizeof(void *) * l->pages_len);
+        }
+        slab_free(&s->slab, l->pages, sizeof(void *) * l->pages_cap);
+        l->pages = pages;
+        l->pages_cap = cap;
+    }
+    struct ledger_page *page = slab_alloc(&s->slab, sizeof *page);
+    if (page == NULL) {
+        return false;
+    }
+    *page = (struct ledger_page){ .earliest_ms = UINT64_MAX };
+    l->pages[l->pages_len++] = page;
+    return true;
+}
+
+/* Enlarges a page for an entry of `bytes` at `position`. Entries have similar sizes, so the page
+ * gets what its remaining entries will probably need. Returns false if out of memory. */
+static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
+{
+    size_t used = start_of(page, position), needed = used + bytes;
+    size_t average = needed / (position + 1);
+    size_t cap = needed + (PAGE_ENTRIES - 1 - position) * (average < 256 ? average + 1 : 256);
+    char *data = slab_alloc(&s->slab, cap);
+    if (data == NULL) {
+        return false;
+    }
+    if (used > 0) {
+        memcpy(data, page->data, used);
+    }
+    slab_free(&s->slab, page->data, page->cap);
+    page->data = data;
+    page->cap = (uint32_t)cap;
+    return true;
+}
+
+bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
+{
+    ASSERT(entry->serial == s->ledger.count + 1);
+    if (s->ledger.count / PAGE_ENTRIES == s->ledger.pages_len && !add_page(s)) {
+        return false;
+    }
+    struct ledger_page *page = page_of(s, entry->serial);
+    uint32_t position = position_in_page(entry->serial), start = start_of(page, position);
+    /* The entry's spans may point into the page, so use them before it moves. */
+    page->tag[position] = tag_of(entry->order);
+    if (start + bytes.len > page->cap && !grow_page(s, page, position, bytes.len)) {
+        return false;
+    }
+    memcpy(page->data + start, bytes.data, bytes.len);
+    page->end[position] = start + (uint32_t)bytes.len;
+    page->earliest_ms = entry->time_ms < page->earliest_ms ? entry->time_ms : page->earliest_ms;
+    page->latest_ms = entry->time_ms > page->latest_ms ? entry->time_ms : page->latest_ms;
+    return true;
+}
+
+struct span ledger_bytes(const struct store *s, uint32_t serial)
+{
+    const struct ledger_page *page = page_of(s, serial);
+    uint32_t position = position_in_page(serial), start = start_of(page, position);
+    return (struct span){ page->data + start, page->end[position] - start };
+}
+
+static uint64_t entry_hash(const struct store *s, uint32_t serial)
+{
+    struct span bytes = ledger_bytes(s, serial);
+    return hash_mix(hash64(bytes.data, bytes.len), serial + ((uint64_t)SEED_LEDGER << 56));
+}
+
+static void set_owing(struct store *s, uint32_t serial, bool owing)
+{
+    uint32_t position = position_in_page(serial);
+    uint64_t *word = &page_of(s, serial)->owing[position / 64], bit = (uint64_t)1 << position % 64;
+    *word = owing ? *word | bit : *word & ~bit;
+}
+
+void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
+{
+    uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
+    s->sum += present ? entry_hash(s, serial) : -entry_hash(s, serial);
+    set_owing(s, serial, present && owing);
+    if (previous != 0) {
+        struct ledger_entry before;
+        ledger_read(s, previous, &before);
+        set_owing(s, previous, !present && before.account.owed > 0);
+    }
+    if (slot != 0) {
+        record_at(s, slot)->ledger = present ? serial : previous;
+    }
+}
+
+/* ---- Snapshots and the digest ---- */
+
+int ledger_load(struct store *s, struct span bytes, struct error *e)
+{
+    struct ledger_entry entry;
+    if (s->ledger.count == LEDGER_ENTRIES_MAX ||
+        !ledger_decode(bytes, s->ledger.count + 1, &entry)) {
+        return error_set(e, ERR_CORRUPT, "snapshot: malformed ledger entry");
+    }
+    if (!ledger_stage(s, &entry, bytes)) {
+        return no_memory(e);
+    }
+    ledger_link(s, 0, entry.previous, entry.account.owed > 0, true);
+    return 0;
+}
+
+void ledger_link_orders(struct store *s)
+{
+    struct ledger_entry entry;
+    for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
+        ledger_read(s, serial, &entry);
+        uint32_t slot = order_find(s, entry.order);
+        if (slot != 0 && record_at(s, slot)->serial == entry.order_serial) {
+            record_at(s, slot)->ledger = serial;
+        }
+    }
+}
+
+uint64_t ledger_digest_sum(const struct store *s)
+{
+    uint64_t sum = 0;
+    for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
+        sum += entry_hash(s, serial);
+    }
+    return sum;
+}
+
+/* ---- Reading ---- */
+
+uint32_t ledger_count(const struct store *s) { return s->ledger.count; }
+
+void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out)
+{
+    ASSERT(serial >= 1 && serial <= s->ledger.count);
+    bool valid = ledger_decode(ledger_bytes(s, serial), serial, out);
+    ASSERT(valid);
+}
+
+bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
+                           uint64_t until_ms, struct ledger_entry *out)
+{
+    while (after < s->ledger.count) {
+        const struct ledger_page *page = page_of(s, after + 1);
+        if (page->latest_ms < from_ms || page->earliest_ms >= until_ms) {
+            after += PAGE_ENTRIES - after % PAGE_ENTRIES;
+            continue;
+        }
+        ledger_read(s, ++after, out);
+        if (out->time_ms >= from_ms && out->time_ms < until_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t ledger_next_owing(const struct store *s, uint32_t after)
+{
+    while (after < s->ledger.count) {
+        uint64_t bits = page_of(s, after + 1)->owing[after % PAGE_ENTRIES / 64] >> after % 64;
+        if (bits != 0) {
+            return after + 1 + (uint32_t)__builtin_ctzll(bits);
+        }
+        after += 64 - after % 64;
+    }
+    return 0;
+}
+
+uint32_t ledger_newest(const struct store *s, struct span order)
+{
+    uint32_t slot = order_find(s, order);
+    if (slot != 0) {
+        return record_at(s, slot)->ledger;
+    }
+    uint16_t tag = tag_of(order);
+    for (uint32_t serial = s->ledger.count; serial > 0; serial--) {
+        if (page_of(s, serial)->tag[position_in_page(serial)] == tag) {
+            struct ledger_entry entry;
+            ledger_read(s, serial, &entry);
+            if (span_eq(entry.order, order)) {
+                return serial;
+            }
+        }
+    }
+    return 0;
+}
+
+struct ledger_account order_account(const struct store *s, const struct order *o)
+{
+    uint32_t newest = ledger_newest(s, order_id(o));
+    if (newest != 0) {
+        struct ledger_entry entry;
+        ledger_read(s, newest, &entry);
+        return entry.account;
+    }
+    bool booked = o->status == ORDER_BOOKED;
+    return (struct ledger_account){ .paid = booked && o->price > 0 ? o->price : 0,
+                                    .elsewhere = booked };
+}

@@ -1,0 +1,130 @@
+/* Encodes and decodes ledger entries. Memory, the digest and snapshots all use this encoding.
+ *
+ *   head     1 byte: the kind, plus HEAD_ELSEWHERE.
+ *   varints  serial - previous, serial - payment (each 0 for none), recorded_ms,
+ *            recorded_ms - time_ms, the order's serial, amount, sold (zigzag), paid, refunded,
+ *            owed, kept.
+ *   strings  order, other order, event, currency, method, reference and user. Each is a varint
+ *            length and bytes. The method is empty for LEDGER_ELSEWHERE, the most frequent one.
+ *   lines    Until the end: event (empty for the entry's own), category, type, and the count and
+ *            amount as zigzag varints. */
+#include "base/limits.h"
+#include "store/ledger/ledger_impl.h"
+
+#define HEAD_KIND      0x0f
+#define HEAD_ELSEWHERE 0x10
+
+const char *ledger_kind_name(enum ledger_kind kind)
+{
+    static const char *const names[LEDGER_KINDS] = { "sale",   "payment",      "refund_owed",
+                                                     "refund", "transfer_out", "transfer_in" };
+    return names[kind];
+}
+
+void ledger_encode(const struct ledger_entry *entry, struct buf *out)
+{
+    const struct ledger_account *a = &entry->account;
+    buf_put_u8(out, (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0)));
+    buf_put_varint(out, entry->previous != 0 ? entry->serial - entry->previous : 0);
+    buf_put_varint(out, entry->payment != 0 ? entry->serial - entry->payment : 0);
+    buf_put_varint(out, entry->recorded_ms);
+    buf_put_varint(out, entry->recorded_ms - entry->time_ms);
+    buf_put_varint(out, entry->order_serial);
+    buf_put_varint(out, (uint64_t)entry->amount);
+    buf_put_svarint(out, entry->sold);
+    buf_put_varint(out, (uint64_t)a->paid);
+    buf_put_varint(out, (uint64_t)a->refunded);
+    buf_put_varint(out, (uint64_t)a->owed);
+    buf_put_varint(out, (uint64_t)a->kept);
+    buf_put_span(out, entry->order);
+    buf_put_span(out, entry->other_order);
+    buf_put_span(out, entry->event);
+    buf_put_span(out, entry->currency);
+    buf_put_span(out, span_is(entry->method, LEDGER_ELSEWHERE) ? SPAN_EMPTY : entry->method);
+    buf_put_span(out, entry->reference);
+    buf_put_span(out, entry->user);
+    buf_put(out, entry->lines.data, entry->lines.len);
+}
+
+void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
+{
+    buf_put_span(out, span_eq(line->event, event) ? SPAN_EMPTY : line->event);
+    buf_put_span(out, line->category);
+    buf_put_span(out, line->type);
+    buf_put_svarint(out, line->count);
+    buf_put_svarint(out, line->amount);
+}
+
+static uint64_t read_at_most(struct reader *r, uint64_t max)
+{
+    uint64_t value = reader_varint(r);
+    r->failed |= value > max;
+    return r->failed ? 0 : value;
+}
+
+/* Reads a reference to an earlier entry, which is stored as its distance from `serial`. */
+static uint32_t read_earlier_serial(struct reader *r, uint32_t serial)
+{
+    uint32_t distance = (uint32_t)read_at_most(r, serial - 1);
+    return distance != 0 ? serial - distance : 0;
+}
+
+static struct span unread_bytes(const struct reader *r)
+{
+    return span_make((const char *)r->p, reader_left(r));
+}
+
+bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
+{
+    struct reader r;
+    reader_init(&r, bytes.data, bytes.len);
+    uint8_t head = reader_u8(&r);
+    out->serial = serial;
+    out->kind = (enum ledger_kind)(head & HEAD_KIND);
+    out->previous = read_earlier_serial(&r, serial);
+    out->payment = read_earlier_serial(&r, serial);
+    out->recorded_ms = reader_varint(&r);
+    out->time_ms = out->recorded_ms - read_at_most(&r, out->recorded_ms);
+    out->order_serial = reader_varint(&r);
+    out->amount = (int64_t)read_at_most(&r, PRICE_MAX);
+    out->sold = reader_svarint(&r);
+    out->account.paid = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
+    out->account.refunded = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
+    out->account.owed = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
+    out->account.kept = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
+    out->account.elsewhere = (head & HEAD_ELSEWHERE) != 0;
+    out->order = reader_bytes(&r);
+    out->other_order = reader_bytes(&r);
+    out->event = reader_bytes(&r);
+    out->currency = reader_bytes(&r);
+    out->method = reader_bytes(&r);
+    out->reference = reader_bytes(&r);
+    out->user = reader_bytes(&r);
+    out->lines = unread_bytes(&r);
+    if (out->kind != LEDGER_SALE && out->method.len == 0) {
+        out->method = span_of(LEDGER_ELSEWHERE);
+    }
+    if (out->kind == LEDGER_PAYMENT) {
+        out->payment = serial;
+    }
+    return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;
+}
+
+bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
+{
+    struct reader r;
+    if (entry->lines.len == 0) {
+        return false;
+    }
+    reader_init(&r, entry->lines.data, entry->lines.len);
+    out->event = reader_bytes(&r);
+    out->event = out->event.len > 0 ? out->event : entry->event;
+    out->category = reader_bytes(&r);
+    out->type = reader_bytes(&r);
+    out->count = reader_svarint(&r);
+    out->amount = reader_svarint(&r);
+    if (!r.failed) {
+        entry->lines = unread_bytes(&r);
+    }
+    return !r.failed;
+}

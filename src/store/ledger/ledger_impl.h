@@ -1,0 +1,48 @@
+/* The ledger's storage and rules. Private to src/store. */
+#ifndef USHER_STORE_LEDGER_IMPL_H
+#define USHER_STORE_LEDGER_IMPL_H
+
+#include "store/ledger/ledger.h"
+
+/* The encoded entries, in pages of a fixed number of entries. */
+struct ledger {
+    struct ledger_page **pages;
+    uint32_t pages_len, pages_cap;
+    uint32_t count;
+    struct buf entry, lines, totals; /* Scratch space for the entry that is being written. */
+};
+
+/* ---- Encoding (ledger_entry.c) ---- */
+
+/* Appends the entry's stored form. Its serial is implied by its position. */
+void ledger_encode(const struct ledger_entry *entry, struct buf *out);
+/* Appends a line to the encoded lines of an entry whose event is `event`. */
+void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out);
+/* Decodes an entry but not its lines. Returns false if it is malformed. */
+bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out);
+
+/* ---- Storage (ledger.c) ---- */
+
+void ledger_close(struct store *s);
+struct span ledger_bytes(const struct store *s, uint32_t serial);
+/* Stores `bytes`, the encoding of `entry`, after the newest entry. It is not part of the ledger
+ * until ledger_link() adds it. Returns false if out of memory. */
+bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
+/* Adds the staged entry, or removes the newest one, which then counts as staged. `slot` is the slot
+ * of the entry's order, or 0 if it has none. This never allocates, so undo can use it. */
+void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
+/* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
+int ledger_load(struct store *s, struct span bytes, struct error *e);
+/* Makes the orders of a loaded snapshot refer to their newest entries. */
+void ledger_link_orders(struct store *s);
+uint64_t ledger_digest_sum(const struct store *s);
+
+/* ---- Rules (ledger_rules.c) ---- */
+
+/* Validates an entry against the order's earlier entries, and computes entry->account except for
+ * `kept` and `elsewhere`. Returns ERR_BADARG or ERR_CONFLICT if the entry breaks an invariant. */
+int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e);
+/* Verifies invariants L1 to L5. */
+int ledger_check(const struct store *s, struct error *e);
+
+#endif

@@ -1,0 +1,167 @@
+/* Enforces the ledger's invariants (ledger.h). The same rules admit a new entry and verify a stored
+ * one, so a snapshot cannot contain an entry that the store would have rejected. */
+#include "store/ledger/ledger_impl.h"
+
+#include "store/records/records.h"
+
+/* Reads the entry before `entry` of the same order, or an empty entry if there is none. */
+static void read_previous(const struct store *s, const struct ledger_entry *entry,
+                          struct ledger_entry *out)
+{
+    if (entry->previous != 0) {
+        ledger_read(s, entry->previous, out);
+    } else {
+        *out = (struct ledger_entry){ 0 };
+    }
+}
+
+struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
+{
+    struct payment_share share = { 0 };
+    struct ledger_entry entry = { .previous = newest }, before;
+    read_previous(s, &entry, &before);
+    while (payment != 0 && before.serial >= payment) {
+        entry = before;
+        read_previous(s, &entry, &before);
+        if (entry.payment == payment) {
+            share.paid += entry.account.paid - before.account.paid;
+            share.owed += entry.account.owed - before.account.owed;
+        }
+    }
+    return share;
+}
+
+/* Applies a refund or an outgoing transfer to the entry's account, within the limits of L2. */
+static int withdraw(const struct store *s, struct ledger_entry *entry, struct error *e)
+{
+    struct payment_share share = ledger_share(s, entry->previous, entry->payment);
+    struct ledger_account *a = &entry->account;
+    int64_t owed = entry->kind == LEDGER_REFUND ? share.owed : 0;
+    if (entry->amount > share.paid + owed) {
+        return error_set(e, ERR_CONFLICT, "order %.*s has only %lld left of payment %u",
+                         SPAN_ARG(entry->order), (long long)(share.paid + owed), entry->payment);
+    }
+    int64_t settled = entry->amount < owed ? entry->amount : owed;
+    a->paid -= entry->amount - settled;
+    a->owed += (entry->kind == LEDGER_REFUND_OWED ? entry->amount : 0) - settled;
+    a->refunded += entry->kind == LEDGER_REFUND ? entry->amount : 0;
+    return 0;
+}
+
+/* Returns whether `in` receives exactly what the entry before it transfers out (L3). */
+static bool completes_transfer(const struct store *s, const struct ledger_entry *in)
+{
+    struct ledger_entry out;
+    if (in->serial == 1) {
+        return false;
+    }
+    ledger_read(s, in->serial - 1, &out);
+    return out.kind == LEDGER_TRANSFER_OUT && out.amount == in->amount &&
+           out.payment == in->payment && span_eq(out.other_order, in->order) &&
+           span_eq(out.order, in->other_order) && !span_eq(out.order, in->order) &&
+           span_eq(out.currency, in->currency);
+}
+
+/* Returns whether the entry `newest` or an earlier one of its order has any amount. */
+static bool has_amounts(const struct store *s, uint32_t newest)
+{
+    struct ledger_entry entry = { .previous = newest };
+    while (entry.previous != 0 && entry.amount == 0 && entry.sold == 0) {
+        ledger_read(s, entry.previous, &entry);
+    }
+    return entry.amount != 0 || entry.sold != 0;
+}
+
+int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
+{
+    struct ledger_entry before;
+    struct ledger_account *a = &entry->account;
+    read_previous(s, entry, &before);
+    if (entry->amount < 0 || entry->amount > PRICE_MAX ||
+        (entry->amount == 0) != (entry->kind == LEDGER_SALE)) {
+        return error_set(e, ERR_BADARG, "the amount is out of range");
+    }
+    if (before.currency.len > 0 && !span_eq(before.currency, entry->currency) &&
+        has_amounts(s, entry->previous)) {
+        return error_set(e, ERR_CONFLICT, "order %.*s was sold in %.*s and cannot change to %.*s",
+                         SPAN_ARG(entry->order), SPAN_ARG(before.currency),
+                         SPAN_ARG(entry->currency));
+    }
+    if (entry->kind == LEDGER_TRANSFER_IN && !completes_transfer(s, entry)) {
+        return error_set(e, ERR_CONFLICT, "a transfer needs two orders in the same currency");
+    }
+    a->paid = before.account.paid;
+    a->refunded = before.account.refunded;
+    a->owed = before.account.owed;
+    int rc = 0;
+    if (entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_TRANSFER_IN) {
+        a->paid += entry->amount;
+    } else if (entry->kind != LEDGER_SALE) {
+        rc = withdraw(s, entry, e);
+    }
+    if (rc == 0 && (a->paid + a->refunded + a->owed > LEDGER_TOTAL_MAX || a->kept < 0 ||
+                    a->kept > LEDGER_TOTAL_MAX)) {
+        rc = error_set(e, ERR_BADARG, "the order's total is out of range");
+    }
+    return rc;
+}
+
+/* ---- Verifying the stored entries ---- */
+
+static int fail_entry(struct error *e, const char *invariant, uint32_t serial, const char *what)
+{
+    return error_set(e, ERR_CORRUPT, "invariant %s: ledger entry %u: %s", invariant, serial, what);
+}
+
+static bool lines_are_valid(struct ledger_entry entry)
+{
+    struct ledger_line line;
+    bool valid = entry.sold >= -2 * LEDGER_TOTAL_MAX && entry.sold <= 2 * LEDGER_TOTAL_MAX;
+    while (valid && ledger_next_line(&entry, &line)) {
+        valid = line.amount >= -2 * LEDGER_TOTAL_MAX && line.amount <= 2 * LEDGER_TOTAL_MAX &&
+                line.count >= -(int64_t)UINT32_MAX && line.count <= UINT32_MAX;
+    }
+    return valid && entry.lines.len == 0;
+}
+
+static int check_entry(const struct store *s, uint32_t serial, struct error *e)
+{
+    struct ledger_entry entry, other;
+    struct error reason;
+    ledger_read(s, serial, &entry);
+    read_previous(s, &entry, &other);
+    if (!lines_are_valid(entry) || entry.recorded_ms > s->time_ms ||
+        (entry.previous != 0 &&
+         (other.order_serial != entry.order_serial || !span_eq(other.order, entry.order)))) {
+        return fail_entry(e, "L1", serial, "it is malformed");
+    }
+    struct ledger_account stored = entry.account;
+    if (ledger_admit(s, &entry, &reason) != 0) {
+        return fail_entry(e, "L2, L3 or L4", serial, reason.message);
+    }
+    if (stored.paid != entry.account.paid || stored.refunded != entry.account.refunded ||
+        stored.owed != entry.account.owed) {
+        return fail_entry(e, "L1", serial, "its totals do not add up");
+    }
+    if (entry.kind == LEDGER_TRANSFER_OUT) {
+        ledger_read(s, serial < s->ledger.count ? serial + 1 : serial, &other);
+        if (other.kind != LEDGER_TRANSFER_IN) {
+            return fail_entry(e, "L3", serial, "no order receives the transfer");
+        }
+    }
+    uint32_t slot = order_find(s, entry.order);
+    if (slot != 0 && record_at(s, slot)->serial == entry.order_serial &&
+        record_at(s, slot)->ledger < serial) {
+        return fail_entry(e, "L5", serial, "its order refers to an older entry");
+    }
+    return 0;
+}
+
+int ledger_check(const struct store *s, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t serial = 1; rc == 0 && serial <= s->ledger.count; serial++) {
+        rc = check_entry(s, serial, e);
+    }
+    return rc;
+}
