@@ -122,7 +122,7 @@ endfunction()
 usher_module(base EXTRA ${USHER_EMBED} LINK PkgConfig::XXHASH PkgConfig::CRYPTO Threads::Threads)
 usher_module(store LINK usher_base)
 usher_module(sandbox LINK usher_base PkgConfig::LUA PkgConfig::ZLIB PkgConfig::EXPAT
-             PkgConfig::UTF8PROC m)
+             PkgConfig::UTF8PROC PkgConfig::QRENCODE m)
 usher_module(command LINK usher_sandbox)
 usher_module(policy LINK usher_store usher_command PkgConfig::CJSON PkgConfig::CRYPTO)
 
@@ -140,7 +140,7 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
   target_link_options(usher_train PRIVATE -fprofile-generate)
   target_link_libraries(usher_train PRIVATE PkgConfig::LUA PkgConfig::CJSON PkgConfig::CRYPTO
                         PkgConfig::XXHASH PkgConfig::ZLIB PkgConfig::EXPAT PkgConfig::UTF8PROC
-                        Threads::Threads m)
+                        PkgConfig::QRENCODE Threads::Threads m)
   add_custom_command(
     OUTPUT ${profile}.done
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${profile}
@@ -183,7 +183,7 @@ add_custom_command(
           ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
   VERBATIM)
 usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgConfig::SSL
-             PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB)
+             PkgConfig::CURL PkgConfig::ZLIB)
 usher_module(node LINK usher_net)
 
 # A project that uses add_subdirectory() or FetchContent gets only the library.
@@ -226,7 +226,8 @@ target_compile_options(usher_house PRIVATE -O2 -fno-sanitize=all)
 target_link_options(usher_house PRIVATE -fno-sanitize=all)
 target_include_directories(usher_house SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
 target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH PkgConfig::ZLIB
-                      PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES} Threads::Threads m)
+                      PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES}
+                      Threads::Threads m)
 
 # ---- Embedding: include/usher/usher.h ------------------------------------------
 add_executable(usher-embed-example tests/embed/example.c)

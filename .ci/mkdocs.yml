@@ -61,6 +61,7 @@ nav:
       - Configuration: reference/configuration.md
       - Policy API: reference/lua-api.md
       - Script API: reference/script-api.md
+      - Libraries: reference/libraries.md
       - reference/http.md
       - reference/resp.md
       - reference/metrics.md

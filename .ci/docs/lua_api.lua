@@ -14,7 +14,8 @@ guide, and `lua/policy/` contains complete examples. Scripts have a different AP
 - A *place* is a numbered seat or one person's standing place in an area. A *party* is all the places of one order.
 - Objects such as events, seats and orders are read-only, and are valid only during the call that received them.
   Compare them with `==`. Reading an unknown field raises an error.
-- A few functions need *feature level* 2. Version 0.1.0 has feature level 1, and versions 0.2.0 and 0.3.0 have level 2.
+- A policy can also use the [libraries](libraries.md) for amounts, cryptography, URLs, CSV, HTML and QR codes.
+- Some functions need a *feature level*. Version 0.1.0 has level 1, version 0.2.0 level 2, and version 0.3.0 level 3.
   A cluster reaches a level when all its members support it. See [Upgrade](../guides/upgrade.md).]]
 
 local RULES_INTRODUCTION = [[
@@ -56,7 +57,7 @@ house:refuses("book 1 bob A2", { code = "TAKEN" })
 ```]]
 
 local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices" }
-local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" }, { "money", "Amounts" },
+local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" },
     { "queue", "On-sale queue" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.

@@ -1,4 +1,4 @@
---- Decoders and text functions that are implemented in C (src/sandbox/lua_codecs.c). The policy and configuration VMs
+--- Decoders and text functions that are implemented in C (src/sandbox/lua_codecs.c). The VMs of a node
 --- have this module built in and never load this file. Specs, which run in plain Lua, get the same functions from the
 --- test helpers.
 
@@ -10,8 +10,12 @@
 --- Returns the edit distance, ignoring ASCII case. Swapping two adjacent bytes counts as one edit. The result is 64 if
 --- either text is longer than 63 bytes.
 ---@field distance fun(a: string, b: string): integer
---- Decodes base64 with padding. Returns nothing if the text is malformed.
----@field base64 fun(text: string): string?
+--- Converts a text file to UTF-8 without a byte order mark. Returns nothing if it is in a legacy code page.
+---@field text fun(bytes: string): string?
+--- The functions behind usher.crypto (src/sandbox/lua_crypto.c).
+---@field crypto table<string, function>
+--- Returns the QR code as a PNG image with `scale` pixels per module, or as an SVG image if `scale` is 0.
+---@field qr fun(text: string, scale: integer): string
 --- Unpacks a raw DEFLATE stream. Returns nothing unless the stream holds exactly `size` bytes.
 ---@field inflate fun(packed: string, size: integer): string?
 ---@field crc32 fun(bytes: string): integer

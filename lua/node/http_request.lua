@@ -1,13 +1,19 @@
 --- Implements http{...} for scripts (docs/guides/scripts.md) on top of host.http.
+local is_secret = require("engine.codecs").crypto.is_secret
 
+--- Converts a value to text, but leaves a secret as it is, for C to read.
+local function text_or_secret(value) return is_secret(value) and value or tostring(value) end
+
+--- Returns the request's headers as a sorted list of "Name: value".
 local function headers_of(request, json_body)
     local list, typed = {}, false
-    for name, value in pairs(request.headers or {}) do
+    for name in pairs(request.headers or {}) do
         if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 4) end
         typed = typed or name:lower() == "content-type"
-        list[#list + 1] = ("%s: %s"):format(name, tostring(value))
+        list[#list + 1] = name
     end
     table.sort(list)
+    for i, name in ipairs(list) do list[i] = name .. ": " .. text_or_secret(request.headers[name]) end
     if json_body and not typed then list[#list + 1] = "Content-Type: application/json" end
     return list
 end
@@ -57,7 +63,7 @@ return function(host, milliseconds)
         check(request)
         local body, is_json = request.body, type(request.body) == "table"
         if is_json then body = json.encode(body) end
-        if body ~= nil then body = tostring(body) end
+        if body ~= nil then body = text_or_secret(body) end
         local timeout = request.timeout and milliseconds(request.timeout, "http: timeout", 2)
         timeout = timeout and math.min(math.max(timeout, 1), 1 << 31) or 0 -- 0 selects the default
         return to_response(host.http(request.method or (body and "POST" or "GET"), request.url, timeout, body,

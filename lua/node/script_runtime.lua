@@ -342,13 +342,16 @@ function M.append(file, text) return host.append(file, text) end
 
 M.http = require "node.http_request"(host, milliseconds)
 
---- Loads one of the few built-in modules that scripts may use. A script cannot load modules of its own.
----@param name "cjson"|"cjson.safe"|"usher.money"
+local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.html", "usher.money", "usher.qr",
+    "usher.url" }
+
+--- Loads one of the built-in libraries that scripts may use. A script cannot load modules of its own.
+---@param name string
 function M.require(name)
-    if name == "cjson" or name == "cjson.safe" then return require("engine." .. name) end
-    if name == "usher.money" then return require(name) end
-    error(('a script can require only "cjson", "cjson.safe" or "usher.money", not `%s`')
-        :format(tostring(name)), 2)
+    for _, library in ipairs(LIBRARIES) do
+        if name == library then return require(name:find "^cjson" and "engine." .. name or name) end
+    end
+    error(("a script can require only %s, not `%s`"):format(table.concat(LIBRARIES, ", "), tostring(name)), 2)
 end
 
 -- ---- Dates ---------------------------------------------------------------------------

@@ -246,8 +246,8 @@ arg = {}
 json = {}
 
 --- Loads a built-in module. A script is a single file, so it cannot load modules of its own.
----@param name "cjson"|"cjson.safe"|"usher.money" The module's name. `cjson` has the interface of lua-cjson 2.1.0, and
---- `usher.money` is described in the [Lua API](lua-api.md#amounts).
+---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
+--- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.html`, `usher.money`, `usher.qr` or `usher.url`.
 ---@return table module The module.
 function require(name) end
 

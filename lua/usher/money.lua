@@ -1,5 +1,5 @@
 --- Every amount in Usher is a whole number of the currency's minor unit, as ISO 4217 defines it. The module
---- `usher.money` converts amounts for display. Policies and scripts can both require it.
+--- `usher.money` converts amounts to and from text, and divides them without losing a cent.
 ---
 ---     local money = require "usher.money"
 ---     local text = money.decimal(450000, "HUF") -- "4500.00"
@@ -26,6 +26,64 @@ function M.decimal(amount, currency)
     if places == 0 then return sign .. digits end
     digits = ("0"):rep(places + 1 - #digits) .. digits
     return ("%s%s.%s"):format(sign, digits:sub(1, -places - 1), digits:sub(-places))
+end
+
+--- Formats an amount with its currency's code, such as "35.00 EUR".
+---@param amount integer The amount in minor units.
+---@param currency? string An ISO 4217 code, in capital letters.
+---@return string text The formatted amount.
+function M.format(amount, currency)
+    return M.decimal(amount, currency) .. ((currency or "") ~= "" and " " .. currency or "")
+end
+
+--- Parses an amount in major units, such as "35", "35.5" or "35,50". It rejects thousands separators, because "1,200"
+--- means different amounts in different countries.
+---@param text string The amount, without a currency symbol.
+---@param currency? string An ISO 4217 code, in capital letters.
+---@return integer|nil amount The amount in minor units, or nil if the text is not an amount in this currency.
+---@return string? message The error message.
+---@return string? code `BADARG`.
+function M.parse(text, currency)
+    local places = M.exponent(currency)
+    local number = #text <= 64 and text:match "^%s*(%S+)%s*$" or ""
+    local sign, whole, fraction = number:match "^(%-?)(%d+)[.,](%d+)$"
+    if not sign then sign, whole, fraction = number:match "^(%-?)(%d+)(%d*)$" end
+    if not sign or #fraction > places or #whole + places > 15 or number:find ",%d%d%d$" then
+        return nil, ("`%s` is not an amount; write it like %s, without a symbol or thousands separators")
+            :format(text:sub(1, 64), M.decimal(123456, currency)), "BADARG"
+    end
+    return math.tointeger(tonumber(sign .. whole .. fraction .. ("0"):rep(places - #fraction)))
+end
+
+--- Divides an amount in proportion to weights. The parts add up to the amount exactly, because the minor units that
+--- rounding leaves over go to the parts with the largest remainders.
+---@param amount integer The amount in minor units.
+---@param weights integer[] The weights, which must not be negative or all 0.
+---@return integer[] parts One part for each weight.
+function M.divide(amount, weights)
+    local total, size = 0, math.abs(amount)
+    for _, weight in ipairs(weights) do
+        if math.type(weight) ~= "integer" or weight < 0 then
+            error("money.divide: each weight must be an integer that is not negative", 2)
+        end
+        total = total + weight
+    end
+    if math.type(amount) ~= "integer" or total <= 0 or size > math.maxinteger // total then
+        error("money.divide needs an integer amount and a positive total weight whose product fits in 64 bits", 2)
+    end
+    local parts, by_remainder, left = {}, {}, size
+    for i, weight in ipairs(weights) do
+        parts[i], by_remainder[i] = size * weight // total, i
+        left = left - parts[i]
+    end
+    table.sort(by_remainder, function(a, b)
+        local first, second = size * weights[a] % total, size * weights[b] % total
+        return first > second or first == second and a < b
+    end)
+    for rank, i in ipairs(by_remainder) do
+        parts[i] = (parts[i] + (rank <= left and 1 or 0)) * (amount < 0 and -1 or 1)
+    end
+    return parts
 end
 
 return M

@@ -1,4 +1,5 @@
-/* Binds the libraries that decode seating plans, and the edit distance. See lua_codecs.h.
+/* Binds the libraries that decode seating plans and draw QR codes, and the edit distance. See
+ * lua_codecs.h.
  *
  * Malformed input is reported through return values and never raises an error. All work is charged
  * to the sandbox's budget. Lua is never called from inside a library, so a Lua error cannot skip a
@@ -12,9 +13,10 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "base/base64.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/text_decode.h"
+#include "sandbox/qr_code.h"
 #include "sandbox/sandbox.h"
 
 /* Normalisation is quadratic in a run of combining marks, and no name is this long. */
@@ -26,14 +28,49 @@
 #define XML_NAMES_MAX          4096
 #define XML_TAG_BYTES_MAX      (256 * 1024)
 
-static void charge(lua_State *L, size_t instructions)
+void lua_codecs_charge(lua_State *L, size_t instructions)
 {
     if (sandbox_is_sandboxed(L)) {
         sandbox_charge(L, instructions);
     }
 }
 
+/* Pushes the contents of the struct buf that argument 1 points to. */
+static int push_buffer(lua_State *L)
+{
+    const struct buf *b = lua_touserdata(L, 1);
+    lua_pushlstring(L, (const char *)b->data, b->len);
+    return 1;
+}
+
+/* Pushes the contents of `b` if `valid` is true, and returns whether it did. It always frees `b`,
+ * also if Lua runs out of memory, which raises an error. */
+static bool return_buffer(lua_State *L, struct buf *b, bool valid)
+{
+    lua_pushcfunction(L, push_buffer);
+    lua_pushlightuserdata(L, b);
+    int status = valid ? lua_pcall(L, 1, 1, 0) : LUA_OK;
+    buf_free(b);
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
+    return valid;
+}
+
 /* ---- Unicode ---- */
+
+/* Implements text(bytes), which returns a text file as UTF-8, or nothing for a legacy code page. */
+static int codec_text(lua_State *L)
+{
+    size_t len;
+    const char *bytes = luaL_checklstring(L, 1, &len);
+    lua_codecs_charge(L, len / 16);
+    struct buf text = BUF_INIT;
+    struct error e;
+    buf_put(&text, bytes, len);
+    return return_buffer(
+        L, &text, !text.failed && text_decode(&text, "the text", TEXT_REFUSE_LEGACY, &e) == 0);
+}
 
 /* Returns argument 1 as utf8proc maps it with `options`, or unchanged if it is invalid or long. */
 static int map_unicode(lua_State *L, utf8proc_option_t options)
@@ -46,7 +83,7 @@ static int map_unicode(lua_State *L, utf8proc_option_t options)
     if (len > UNICODE_TEXT_BYTES_MAX) {
         return 1;
     }
-    charge(L, len);
+    lua_codecs_charge(L, len);
     utf8proc_ssize_t n = utf8proc_decompose((const utf8proc_uint8_t *)text, (utf8proc_ssize_t)len,
                                             points, capacity, options);
     n = n >= 0 && n <= capacity ? utf8proc_reencode(points, n, options) : -1;
@@ -66,22 +103,6 @@ static int codec_fold(lua_State *L)
 
 /* ---- Bytes ---- */
 
-static int codec_base64(lua_State *L)
-{
-    luaL_Buffer result;
-    struct span text;
-    text.data = luaL_checklstring(L, 1, &text.len);
-    charge(L, text.len / 16);
-    /* Lua owns this memory. It is large enough for the result, so `out` never grows. */
-    struct buf out = { .cap = text.len / 4 * 3 };
-    out.data = (uint8_t *)luaL_buffinitsize(L, &result, out.cap);
-    if (!base64_read(&out, text)) {
-        return 0;
-    }
-    luaL_pushresultsize(&result, out.len);
-    return 1;
-}
-
 static int codec_inflate(lua_State *L)
 {
     luaL_Buffer result;
@@ -90,7 +111,7 @@ static int codec_inflate(lua_State *L)
     lua_Integer size = luaL_checkinteger(L, 2);
     luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
     luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
-    charge(L, (len + (size_t)size) / 64);
+    lua_codecs_charge(L, (len + (size_t)size) / 64);
     z_stream z = { .next_in = (const Bytef *)packed,
                    .avail_in = (uInt)len,
                    .next_out = (Bytef *)luaL_buffinitsize(L, &result, (size_t)size),
@@ -111,7 +132,7 @@ static int codec_crc32(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
-    charge(L, len / 64);
+    lua_codecs_charge(L, len / 64);
     lua_pushinteger(L, (lua_Integer)crc32_z(0, (const Bytef *)bytes, len));
     return 1;
 }
@@ -247,7 +268,7 @@ static int xml_next(lua_State *L)
     while (reader_left(&s->unread) == 0 && s->parser != NULL && s->failure == NULL) {
         struct span document;
         document.data = lua_tolstring(L, lua_upvalueindex(UP_DOCUMENT), &document.len);
-        charge(L, XML_CHUNK_BYTES / 16);
+        lua_codecs_charge(L, XML_CHUNK_BYTES / 16);
         xml_feed(s, document);
     }
     if (s->failure != NULL) {
@@ -303,6 +324,22 @@ static int codec_xml(lua_State *L)
     return 1;
 }
 
+/* ---- QR codes ---- */
+
+/* Implements qr(text, scale), which returns a PNG image, or an SVG image if `scale` is 0. */
+static int codec_qr(lua_State *L)
+{
+    struct span text;
+    text.data = luaL_checklstring(L, 1, &text.len);
+    lua_Integer scale = luaL_checkinteger(L, 2);
+    luaL_argcheck(L, text.len > 0 && text.len <= QR_TEXT_BYTES_MAX, 1, "out of range");
+    luaL_argcheck(L, scale >= 0 && scale <= QR_SCALE_MAX, 2, "out of range");
+    lua_codecs_charge(L, (text.len + 64) * (size_t)(200 + 4 * scale * scale));
+    struct buf image = BUF_INIT;
+    bool done = scale == 0 ? qr_svg_put(&image, text) : qr_png_put(&image, text, (int)scale);
+    return return_buffer(L, &image, done) ? 1 : luaL_error(L, "not enough memory");
+}
+
 /* ---- Edit distance ---- */
 
 /* distance(a, b) returns text_distance() of two strings. */
@@ -312,7 +349,7 @@ static int codec_distance(lua_State *L)
     a.data = luaL_checklstring(L, 1, &a.len);
     b.data = luaL_checklstring(L, 2, &b.len);
     if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
-        charge(L, a.len * b.len / 16 + 1);
+        lua_codecs_charge(L, a.len * b.len / 16 + 1);
     }
     lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));
     return 1;
@@ -323,9 +360,11 @@ static int codec_distance(lua_State *L)
 void lua_codecs_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        { "nfc", codec_nfc },           { "fold", codec_fold },   { "base64", codec_base64 },
-        { "inflate", codec_inflate },   { "crc32", codec_crc32 }, { "xml", codec_xml },
-        { "distance", codec_distance }, { NULL, NULL },
+        { "nfc", codec_nfc },   { "fold", codec_fold },         { "qr", codec_qr },
+        { "text", codec_text }, { "inflate", codec_inflate },   { "crc32", codec_crc32 },
+        { "xml", codec_xml },   { "distance", codec_distance }, { NULL, NULL },
     };
     luaL_newlib(L, functions);
+    lua_crypto_open(L);
+    lua_setfield(L, -2, "crypto");
 }

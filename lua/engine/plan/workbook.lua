@@ -368,7 +368,7 @@ end
 ---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
 ---@return WorkbookSheet[]
 function M.read(url, is_wanted)
-    local bytes = codecs.base64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?")
+    local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?")
     if not bytes then zip.damaged("the data: URL is not in base64") end
     if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then
         zip.damaged("it is in the old .xls format or is protected by a password")

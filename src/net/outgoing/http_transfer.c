@@ -81,7 +81,10 @@ static int check_header(const char *text, struct error *e)
     const char *colon = strchr(text, ':');
     struct span name = { text, colon != NULL ? (size_t)(colon - text) : 0 };
     if (!is_token(name) || text[strcspn(text, "\r\n")] != 0) {
-        return error_set(e, ERR_BADARG, "`%s` is not a valid header", text);
+        /* The value is left out of the message, because it may be a secret. */
+        return error_set(e, ERR_BADARG,
+                         "`%.*s` is not a valid header, or its value has a line break",
+                         (int)strcspn(text, ":"), text);
     }
     for (const char *const *one = ours; *one != NULL; one++) {
         if (text_ieq(name, span_of(*one))) {

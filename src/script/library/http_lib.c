@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "sandbox/lua_json.h"
+#include "sandbox/secret.h"
 #include "script/http_call.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
@@ -50,7 +51,9 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     lua_pushinteger(L, http_status);
     struct span head = reader_bytes(&r);
     lua_pushlstring(L, head.data, head.len); /* may raise, so the task still owns `a` */
+    secret_redact(L); /* Some servers repeat a rejected key in their response. */
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));
+    secret_redact(L);
     t->await = NULL;
     await_free(a);
     return 3;
@@ -65,7 +68,7 @@ int host_http(lua_State *L)
     int count = lua_gettop(L) - 4;
     luaL_argcheck(L, count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
     for (int i = 0; i < count; i++) {
-        headers[i] = luaL_checkstring(L, 5 + i);
+        headers[i] = secret_or_string(L, 5 + i).data;
     }
     struct http_call call = { .method = luaL_checkstring(L, 1),
                               .url = luaL_checkstring(L, 2),
@@ -73,7 +76,7 @@ int host_http(lua_State *L)
                               .headers = headers,
                               .has_body = !lua_isnil(L, 4),
                               .cb = on_reply };
-    call.body.data = luaL_optlstring(L, 4, "", &call.body.len);
+    call.body = call.has_body ? secret_or_string(L, 4) : span_of("");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "http cannot be called from inside a sort or gsub callback");
     }

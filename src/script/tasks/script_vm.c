@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "command/command_lua.h"
+#include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
 #include "script/tasks/await.h"
@@ -103,6 +104,8 @@ static int open_runtime(lua_State *L)
     lua_newtable(L);
     lua_time_zone_open(L, NULL);
     lua_setfield(L, -2, "engine.tzdata");
+    lua_codecs_open(L);
+    lua_setfield(L, -2, "engine.codecs");
     push_builtin(L, "node/script_runtime", lua_gettop(L));
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);

@@ -8,7 +8,7 @@
 #include "base/json_read.h"
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
-#include "net/page/ticket_code.h"
+#include "sandbox/qr_code.h"
 
 /* ---- Settings ------------------------------------------------------------------------------- */
 
@@ -347,7 +347,7 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
     proxy_put_url(x, &address);
     buf_printf(&address, "/orders/%s", order.order);
     buf_put_u8(&address, 0);
-    if (!address.failed && ticket_code_put(&svg, (const char *)address.data)) {
+    if (!address.failed && qr_svg_put(&svg, span_of((const char *)address.data))) {
         respond(x, 200, "image/svg+xml", buf_span(&svg));
     } else {
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");

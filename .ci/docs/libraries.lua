@@ -1,0 +1,34 @@
+-- Generates the reference of the libraries that policies, plugins and scripts share, from their annotations.
+local annotations = require "lib.annotations"
+local markdown = require "lib.markdown"
+
+local M = { page = "docs/reference/libraries.md" }
+
+local INTRODUCTION = [[
+Policies, plugins and scripts load these modules with `require`. An invalid argument raises an error. Malformed input
+from outside, such as a file or a URL, returns `nil`. The functions `http` and `mail` are globals, which the
+[script API](script-api.md) describes.]]
+
+local MODULES = { { "money", "Amounts" }, { "crypto", "Cryptography" }, { "url", "URLs and forms" }, { "csv", "CSV" },
+    { "html", "HTML templates" }, { "qr", "QR codes" } }
+
+function M.text()
+    local page = annotations.page()
+    page:heading(1, "Libraries")
+    page:add(INTRODUCTION)
+    for _, module in ipairs(MODULES) do
+        local name, title = module[1], module[2]
+        local items, header = annotations.read("lua/usher/" .. name .. ".lua")
+        page:define(items)
+        page:heading(2, title)
+        page:add(annotations.text(header, "usher." .. name))
+        for _, item in ipairs(items) do
+            if item.kind == "class" or item.kind == "function" and item.name:find "^M%." then
+                page:item(item, (item.name:gsub("^M%.", name .. ".")))
+            end
+        end
+    end
+    return markdown.page("the annotations in lua/usher", page.blocks)
+end
+
+return M

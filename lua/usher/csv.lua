@@ -1,0 +1,149 @@
+--- The module `usher.csv` reads and writes CSV files (RFC 4180) as spreadsheets do.
+---
+---     local csv = require "usher.csv"
+---     local text = csv.encode({ { name = "Ann", seats = 2 } }, { columns = { "name", "seats" } })
+---     local rows = assert(csv.decode(text, { header = true }))
+local codecs = require "engine.codecs"
+
+local M = {}
+
+local BYTE_ORDER_MARK = "\u{FEFF}"
+
+--- Formats one value as a cell. Text that a spreadsheet would run as a formula gets a leading apostrophe, which
+--- `decode` removes again.
+---@param value string|number|boolean|nil The value.
+---@return string cell The cell, in quotes if it needs them.
+function M.cell(value)
+    if type(value) == "table" then error("csv: a cell cannot hold a table", 2) end
+    local text = value == nil and "" or tostring(value)
+    local is_number = type(value) == "number" or text:find "^%-%d+$" or text:find "^%-%d+[.,]%d+$"
+    if not is_number and text:find "^['%s]*[=+@-]" then text = "'" .. text end
+    if text:find '[",;\t\r\n]' then return '"' .. text:gsub('"', '""') .. '"' end
+    return text
+end
+
+--- The options of `csv.encode`.
+---@class CsvEncodeOptions
+---@field columns? string[] The header. Each row is then a table of values by column name.
+---@field separator? string The character between cells. The default is a comma.
+---@field bom? boolean Whether to start with a byte order mark, without which Excel does not recognize UTF-8.
+
+--- Formats rows as CSV, with CRLF line endings.
+---@param rows table[] The rows. Without `columns`, each row is a list of values.
+---@param options? CsvEncodeOptions The options.
+---@return string text The contents of the file.
+function M.encode(rows, options)
+    options = options or {}
+    local columns, separator, lines = options.columns, options.separator or ",", {}
+    if not separator:find "^[,;\t]$" then error("csv.encode: the separator must be `,`, `;` or a tab", 2) end
+    local function add_line(row, names)
+        local cells = {}
+        for i = 1, #(names or row) do cells[i] = M.cell(row[names and names[i] or i]) end
+        local line = table.concat(cells, separator)
+        lines[#lines + 1] = (line == "" and '""' or line) .. "\r\n" -- Readers skip an empty line.
+    end
+    if columns then add_line(columns) end
+    for _, row in ipairs(rows) do add_line(row, columns) end
+    return (options.bom and BYTE_ORDER_MARK or "") .. table.concat(lines)
+end
+
+--- Returns the separator that the first line uses, or nil if it has equally many of two kinds.
+local function detect_separator(text)
+    local first_line = text:sub(1, 65536):gsub('"[^"]*"', ""):match "[^\r\n]+" or ""
+    local best, most, tied = ",", 0, false
+    for _, separator in ipairs { ",", ";", "\t" } do
+        local _, count = first_line:gsub(separator, "")
+        tied = count > 0 and count == most or tied and count < most
+        if count > most then best, most = separator, count end
+    end
+    return not tied and best or nil
+end
+
+--- Reads the cell at position `at`. Returns its text and the position after it, or nil if its quotes are malformed.
+local function read_cell(text, at, separator)
+    if text:sub(at, at) ~= '"' then return text:match("^([^\r\n" .. separator .. "]*)()", at) end
+    local parts = {}
+    repeat
+        local quote = text:find('"', at + 1, true)
+        if not quote then return nil end
+        parts[#parts + 1], at = text:sub(at + 1, quote - 1), quote + 1
+    until text:sub(at, at) ~= '"'
+    if at <= #text and not text:find("^[\r\n" .. separator .. "]", at) then return nil end
+    return table.concat(parts, '"'), at
+end
+
+--- Reads the row at position `at`. Returns its cells and the position of the next row, or nil and a column number.
+local function read_row(text, at, separator)
+    local cells = {}
+    while true do
+        local cell, after = read_cell(text, at, separator)
+        if not cell then return nil, #cells + 1 end
+        cells[#cells + 1], at = cell:match "^'(['%s]*[=+@-].*)" or cell, after + 1
+        if text:sub(after, after) ~= separator then return cells, text:match("^\r?\n?()", after) end
+    end
+end
+
+local function reject(row, message, ...) return nil, ("row %d: " .. message):format(row, ...), "BADARG" end
+
+--- Returns the column names of a header row without surrounding spaces, or nil and a name that occurs twice.
+local function column_names(cells)
+    local names, seen = {}, {}
+    for i, cell in ipairs(cells) do
+        local name = cell:match "%S.*" or ""
+        name = name:match "^.*%S" or ""
+        if name ~= "" and seen[name] then return nil, name end
+        names[i], seen[name] = name, true
+    end
+    return names
+end
+
+--- The options of `csv.decode`.
+---@class CsvDecodeOptions
+---@field header? boolean Whether the first row names the columns. Each other row is then a table of cells by name.
+---@field separator? string The character between cells. By default, the first row decides between `,`, `;` and tab.
+
+--- Parses CSV. It accepts UTF-8, UTF-16 with a byte order mark, any line endings, and Excel's first line `sep=;`.
+--- Blank lines are skipped. All cells are strings.
+---@param text string The contents of the file.
+---@param options? CsvDecodeOptions The options.
+---@return table[]|nil rows The rows, or nil if the file is malformed.
+---@return string? message The error message, which names the row.
+---@return string? code `BADARG`.
+function M.decode(text, options)
+    options = options or {}
+    text = codecs.text(text)
+    if not text then return nil, 'the file is not UTF-8 text; save it as "CSV UTF-8"', "BADARG" end
+    local declared, at = text:match "^sep=([,;\t|])\r?\n?()"
+    local separator = options.separator or declared or detect_separator(text)
+    if not separator then return reject(1, "the separator is ambiguous; set the option `separator`") end
+    if not separator:find "^[,;\t|]$" then error("csv.decode: the separator must be `,`, `;`, `|` or a tab", 2) end
+    local rows, names, number = {}, nil, 0
+    at = at or 1
+    while at <= #text do
+        local blank = text:find("^[\r\n]", at)
+        local cells, after = read_row(text, at, separator)
+        number, at = number + 1, after
+        if not cells then
+            return reject(number, 'cell %d must end with a quote; write "" for a quote inside it', after)
+        elseif not options.header then
+            rows[#rows + 1] = not blank and cells or nil
+        elseif table.concat(cells):find "%S" and names then
+            local row = {}
+            for i = 1, math.max(#names, #cells) do
+                if (names[i] or "") ~= "" then
+                    row[names[i]] = cells[i] or ""
+                elseif (cells[i] or "") ~= "" then
+                    return reject(number, "cell %d has no column name; put quotes around text with `%s`", i, separator)
+                end
+            end
+            rows[#rows + 1] = row
+        elseif table.concat(cells):find "%S" then
+            local repeated
+            names, repeated = column_names(cells)
+            if not names then return reject(number, "two columns are named `%s`; rename one of them", repeated) end
+        end
+    end
+    return rows
+end
+
+return M

@@ -1,0 +1,222 @@
+/* Binds OpenSSL's hashes, MACs and signatures for the Lua module usher.crypto, which documents
+ * each function. Work is charged to the sandbox's budget before it starts, and Lua is never called
+ * while an OpenSSL object is allocated. */
+#include <lauxlib.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+
+#include "base/base64.h"
+#include "sandbox/lua_codecs.h"
+#include "sandbox/secret.h"
+
+#define RANDOM_BYTES_MAX 1024
+/* Signing with a larger RSA key would block the event loop for too long. */
+#define KEY_BITS_MAX     4096
+#define PEM_BYTES_MAX    16384
+/* The budget that one public-key operation uses, which is about a millisecond. */
+#define SIGNATURE_COST   100000
+
+/* Returns the hash function that argument 1 names. */
+static const EVP_MD *check_hash(lua_State *L)
+{
+    static const char *const names[] = { "sha1", "sha256", "sha512", NULL };
+    int choice = luaL_checkoption(L, 1, NULL, names);
+    return choice == 0 ? EVP_sha1() : choice == 1 ? EVP_sha256() : EVP_sha512();
+}
+
+/* Returns the bytes of a string or secret argument, and charges the budget for reading them. */
+static struct span check_bytes(lua_State *L, int index)
+{
+    struct span bytes = secret_or_string(L, index);
+    lua_codecs_charge(L, 100 + bytes.len / 8);
+    return bytes;
+}
+
+/* Implements hash(algorithm, data). */
+static int crypto_hash(lua_State *L)
+{
+    unsigned char out[EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+    const EVP_MD *hash = check_hash(L);
+    struct span data = check_bytes(L, 2);
+    if (EVP_Digest(data.data, data.len, out, &len, hash, NULL) != 1) {
+        return luaL_error(L, "not enough memory");
+    }
+    lua_pushlstring(L, (const char *)out, len);
+    return 1;
+}
+
+/* Implements hmac(algorithm, key, data). */
+static int crypto_hmac(lua_State *L)
+{
+    unsigned char out[EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+    const EVP_MD *hash = check_hash(L);
+    struct span key = check_bytes(L, 2), data = check_bytes(L, 3);
+    if (HMAC(hash, key.data, (int)key.len, (const unsigned char *)data.data, data.len, out, &len) ==
+        NULL) {
+        return luaL_error(L, "not enough memory");
+    }
+    lua_pushlstring(L, (const char *)out, len);
+    return 1;
+}
+
+/* Implements equal(a, b), whose running time depends only on the lengths. */
+static int crypto_equal(lua_State *L)
+{
+    struct span a = check_bytes(L, 1), b = check_bytes(L, 2);
+    lua_pushboolean(L, a.len == b.len && CRYPTO_memcmp(a.data, b.data, a.len) == 0);
+    return 1;
+}
+
+/* Implements random(count). */
+static int crypto_random(lua_State *L)
+{
+    unsigned char out[RANDOM_BYTES_MAX];
+    lua_Integer count = luaL_checkinteger(L, 1);
+    luaL_argcheck(L, count >= 1 && count <= RANDOM_BYTES_MAX, 1, "must be from 1 to 1024");
+    lua_codecs_charge(L, 200);
+    if (RAND_bytes(out, (int)count) != 1) {
+        return luaL_error(L, "the system has no source of random numbers");
+    }
+    lua_pushlstring(L, (const char *)out, (size_t)count);
+    return 1;
+}
+
+/* Implements base64(bytes). The encoding of a secret is also a secret. */
+static int crypto_base64(lua_State *L)
+{
+    luaL_Buffer result;
+    struct span bytes = check_bytes(L, 1);
+    char *out = luaL_buffinitsize(L, &result, (bytes.len + 2) / 3 * 4 + 1);
+    int len =
+        EVP_EncodeBlock((unsigned char *)out, (const unsigned char *)bytes.data, (int)bytes.len);
+    luaL_pushresultsize(&result, (size_t)len);
+    if (secret_is(L, 1)) {
+        secret_derive(L, 1);
+    }
+    return 1;
+}
+
+/* Implements unbase64(text), which returns nothing for malformed text. Decoding a secret gives a
+ * secret. */
+static int crypto_unbase64(lua_State *L)
+{
+    luaL_Buffer result;
+    struct span text = check_bytes(L, 1);
+    /* Lua owns this memory. It is large enough for the result, so `out` never grows. */
+    struct buf out = { .cap = text.len / 4 * 3 };
+    out.data = (uint8_t *)luaL_buffinitsize(L, &result, out.cap);
+    if (!base64_read(&out, text)) {
+        return 0;
+    }
+    luaL_pushresultsize(&result, out.len);
+    if (secret_is(L, 1)) {
+        secret_derive(L, 1);
+    }
+    return 1;
+}
+
+/* Parses a private or public key in PEM format. Returns NULL unless it is an unencrypted RSA, ECDSA
+ * or Ed25519 key of an accepted size. The caller frees it. */
+static EVP_PKEY *read_key(struct span pem, bool private_key)
+{
+    static char no_password[] = ""; /* Without a password, OpenSSL would prompt on the terminal. */
+    BIO *in = pem.len <= PEM_BYTES_MAX ? BIO_new_mem_buf(pem.data, (int)pem.len) : NULL;
+    EVP_PKEY *key = NULL;
+    if (in != NULL && memmem(pem.data, pem.len, "ENCRYPTED", 9) == NULL) {
+        key = private_key ? PEM_read_bio_PrivateKey(in, NULL, NULL, no_password)
+                          : PEM_read_bio_PUBKEY(in, NULL, NULL, no_password);
+    }
+    BIO_free(in);
+    int type = key != NULL ? EVP_PKEY_get_base_id(key) : EVP_PKEY_NONE;
+    if ((type != EVP_PKEY_RSA && type != EVP_PKEY_EC && type != EVP_PKEY_ED25519) ||
+        EVP_PKEY_get_bits(key) > KEY_BITS_MAX) {
+        EVP_PKEY_free(key);
+        key = NULL;
+    }
+    ERR_clear_error();
+    return key;
+}
+
+/* Returns the hash to sign with. Ed25519 has its own, so it gets none. */
+static const EVP_MD *hash_for(const EVP_PKEY *key)
+{
+    return EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();
+}
+
+/* Implements sign(private_key, data), which returns nothing if the key is unusable. */
+static int crypto_sign(lua_State *L)
+{
+    unsigned char signature[KEY_BITS_MAX / 8];
+    size_t len = sizeof signature;
+    struct span pem = check_bytes(L, 1), data = check_bytes(L, 2);
+    lua_codecs_charge(L, SIGNATURE_COST);
+    EVP_PKEY *key = read_key(pem, true);
+    EVP_MD_CTX *context = key != NULL ? EVP_MD_CTX_new() : NULL;
+    bool done =
+        context != NULL && EVP_DigestSignInit(context, NULL, hash_for(key), NULL, key) == 1 &&
+        EVP_DigestSign(context, signature, &len, (const unsigned char *)data.data, data.len) == 1;
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(key);
+    ERR_clear_error();
+    if (done) {
+        lua_pushlstring(L, (const char *)signature, len);
+    }
+    return done;
+}
+
+/* Implements verify(public_key, data, signature), which returns nothing if the key is unusable. */
+static int crypto_verify(lua_State *L)
+{
+    struct span pem = check_bytes(L, 1), data = check_bytes(L, 2), signature = check_bytes(L, 3);
+    lua_codecs_charge(L, SIGNATURE_COST);
+    EVP_PKEY *key = read_key(pem, false);
+    if (key == NULL) {
+        return 0;
+    }
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    bool valid = context != NULL &&
+                 EVP_DigestVerifyInit(context, NULL, hash_for(key), NULL, key) == 1 &&
+                 EVP_DigestVerify(context, (const unsigned char *)signature.data, signature.len,
+                                  (const unsigned char *)data.data, data.len) == 1;
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(key);
+    ERR_clear_error();
+    lua_pushboolean(L, valid);
+    return 1;
+}
+
+/* Implements secret(name, bytes), with which specs and the plugin host create secrets. */
+static int crypto_secret(lua_State *L)
+{
+    secret_push(L, luaL_checkstring(L, 1), check_bytes(L, 2));
+    return 1;
+}
+
+static int crypto_is_secret(lua_State *L)
+{
+    lua_pushboolean(L, secret_is(L, 1));
+    return 1;
+}
+
+void lua_crypto_open(lua_State *L)
+{
+    static const luaL_Reg functions[] = {
+        { "hash", crypto_hash },
+        { "hmac", crypto_hmac },
+        { "equal", crypto_equal },
+        { "random", crypto_random },
+        { "base64", crypto_base64 },
+        { "unbase64", crypto_unbase64 },
+        { "sign", crypto_sign },
+        { "verify", crypto_verify },
+        { "secret", crypto_secret },
+        { "is_secret", crypto_is_secret },
+        { NULL, NULL },
+    };
+    luaL_newlib(L, functions);
+}

@@ -1,0 +1,120 @@
+/* Implements secrets as userdata whose two user values are the name and the bytes. The sandbox has
+ * no debug library, so Lua code cannot read them. */
+#include "sandbox/secret.h"
+
+#include <lauxlib.h>
+#include <string.h>
+
+#define SECRET_TYPE      "secret"
+/* The registry key of the table that maps the bytes of each pushed secret to its name. */
+#define SECRET_NAMES     "secret names"
+#define REDACT_BYTES_MIN 8
+
+enum { SECRET_NAME = 1, SECRET_BYTES };
+
+bool secret_is(lua_State *L, int index) { return luaL_testudata(L, index, SECRET_TYPE) != NULL; }
+
+struct span secret_or_string(lua_State *L, int index)
+{
+    struct span bytes;
+    if (!secret_is(L, index)) {
+        bytes.data = luaL_checklstring(L, index, &bytes.len);
+        return bytes;
+    }
+    lua_getiuservalue(L, index, SECRET_BYTES);
+    bytes.data = lua_tolstring(L, -1, &bytes.len);
+    lua_pop(L, 1);
+    return bytes;
+}
+
+static int secret_tostring(lua_State *L)
+{
+    lua_getiuservalue(L, 1, SECRET_NAME);
+    lua_pushfstring(L, "[secret %s]", lua_tostring(L, -1));
+    return 1;
+}
+
+/* Implements the `..` operator. At least one operand is a secret, and so is the result. */
+static int secret_concat(lua_State *L)
+{
+    struct span left = secret_or_string(L, 1), right = secret_or_string(L, 2);
+    lua_pushlstring(L, left.data, left.len);
+    lua_pushlstring(L, right.data, right.len);
+    lua_concat(L, 2);
+    secret_derive(L, secret_is(L, 1) ? 1 : 2);
+    return 1;
+}
+
+/* Replaces the bytes and the name on top of the stack with a secret. [-2, +1] */
+static void make_secret(lua_State *L)
+{
+    static const luaL_Reg methods[] = { { "__tostring", secret_tostring },
+                                        { "__concat", secret_concat },
+                                        { NULL, NULL } };
+    (void)lua_newuserdatauv(L, 0, 2);
+    if (luaL_newmetatable(L, SECRET_TYPE)) {
+        luaL_setfuncs(L, methods, 0);
+        lua_pushliteral(L, SECRET_TYPE);
+        lua_setfield(L, -2, "__metatable");
+    }
+    lua_setmetatable(L, -2);
+    lua_insert(L, -3);
+    lua_setiuservalue(L, -3, SECRET_NAME);
+    lua_setiuservalue(L, -2, SECRET_BYTES);
+}
+
+void secret_derive(lua_State *L, int origin)
+{
+    lua_getiuservalue(L, origin, SECRET_NAME);
+    make_secret(L);
+}
+
+void secret_push(lua_State *L, const char *name, struct span bytes)
+{
+    lua_pushlstring(L, bytes.data, bytes.len);
+    lua_pushstring(L, name);
+    if (bytes.len >= REDACT_BYTES_MIN) {
+        (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, SECRET_NAMES);
+        lua_pushvalue(L, -3);
+        lua_pushvalue(L, -3);
+        lua_rawset(L, -3);
+        lua_pop(L, 1);
+    }
+    make_secret(L);
+}
+
+/* Replaces every occurrence of `bytes` in the string at stack index `index` with the secret's
+ * printed form. */
+static void redact_one(lua_State *L, int index, struct span bytes, const char *name)
+{
+    size_t len;
+    const char *at = lua_tolstring(L, index, &len), *end = at + len;
+    const char *found = memmem(at, len, bytes.data, bytes.len);
+    if (found == NULL) {
+        return;
+    }
+    luaL_Buffer out;
+    luaL_buffinit(L, &out);
+    for (; found != NULL; found = memmem(at, (size_t)(end - at), bytes.data, bytes.len)) {
+        luaL_addlstring(&out, at, (size_t)(found - at));
+        lua_pushfstring(L, "[secret %s]", name);
+        luaL_addvalue(&out);
+        at = found + bytes.len;
+    }
+    luaL_addlstring(&out, at, (size_t)(end - at));
+    luaL_pushresult(&out);
+    lua_replace(L, index);
+}
+
+void secret_redact(lua_State *L)
+{
+    int text = lua_gettop(L);
+    if (lua_getfield(L, LUA_REGISTRYINDEX, SECRET_NAMES) == LUA_TTABLE) {
+        for (lua_pushnil(L); lua_next(L, text + 1) != 0; lua_pop(L, 1)) {
+            struct span bytes;
+            bytes.data = lua_tolstring(L, -2, &bytes.len);
+            redact_one(L, text, bytes, lua_tostring(L, -1));
+        }
+    }
+    lua_settop(L, text);
+}
