@@ -354,7 +354,8 @@ function M.keep(line)
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
-    if line:find("%-%-code") or line:find("codes?%s*=") then return "session" end
+    if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
+    then return "session" end
     return "file"
 end
 

@@ -1,27 +1,53 @@
-/* Identifies the secret values in a request, which `monitor` and `log` show as ***. */
-#include <string.h>
+/* Identifies the secret values in a request without parsing it, because invalid requests and those
+ * of commands that no longer exist are shown too. */
+#include "command/command_secret.h"
 
-#include "command/command.h"
+#include <strings.h>
 
-static const char *const secrets[] = { "--code", "--password" };
+#include "base/ticket_cipher.h"
 
-bool command_hides_next(struct span word)
+#define QUALIFIER "usher:"
+
+static const char *const secret_options[] = { "--code", "--password" };
+/* These commands take a code as a positional argument, so all of their values are hidden. */
+static const char *const secret_commands[] = { "scan", "set-code", "remove-code", "codes" };
+
+static bool is_secret_command(struct span command)
 {
-    for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++) {
-        if (span_is(word, secrets[i])) {
+    size_t skip = sizeof QUALIFIER - 1;
+    if (command.len > skip && strncasecmp(command.data, QUALIFIER, skip) == 0) {
+        command = span_make(command.data + skip, command.len - skip);
+    }
+    for (size_t i = 0; i < sizeof secret_commands / sizeof secret_commands[0]; i++) {
+        if (command.len == strlen(secret_commands[i]) &&
+            strncasecmp(command.data, secret_commands[i], command.len) == 0) {
             return true;
         }
     }
     return false;
 }
 
-size_t command_hides_after(struct span word)
+static bool is_secret_option(struct span name)
 {
-    for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++) {
-        size_t n = strlen(secrets[i]);
-        if (word.len > n && memcmp(word.data, secrets[i], n) == 0 && word.data[n] == '=') {
-            return n + 1;
+    for (size_t i = 0; i < sizeof secret_options / sizeof secret_options[0]; i++) {
+        if (span_is(name, secret_options[i])) {
+            return true;
         }
     }
-    return 0;
+    return false;
+}
+
+bool command_hides(struct span command, struct span previous, struct span word, size_t *shown)
+{
+    bool option = word.len >= 2 && memcmp(word.data, "--", 2) == 0;
+    const char *equals = option ? memchr(word.data, '=', word.len) : NULL;
+    *shown = 0;
+    if (is_secret_option(previous) || ticket_code_within(word)) {
+        return true;
+    }
+    if (equals != NULL) {
+        *shown = (size_t)(equals - word.data) + 1;
+        return is_secret_option(span_make(word.data, *shown - 1)) || is_secret_command(command);
+    }
+    return !option && is_secret_command(command);
 }

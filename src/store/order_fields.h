@@ -36,7 +36,8 @@ enum order_field {
     ORDER_TICKET_DATA = 8,
     ORDER_TICKET_ANSWERS = 9,
     ORDER_REMOVED_PLACES = 10, /* The names of places whose event has been removed. */
-    ORDER_TICKET_STATE = 11,   /* The data from which ticket codes are derived. */
+    ORDER_TICKET_STATE = 11,   /* See policy/objects/orders/order_tickets.h. */
+    ORDER_TICKETS = 12,        /* The identity of each ticket, and when it was scanned. */
     ORDER_FIELDS_END = 32
 };
 
@@ -44,6 +45,8 @@ enum order_field {
 enum { CHARGE_TEXT, CHARGE_PRICE, CHARGE_RATE, CHARGE_EVENT, CHARGE_FLAGS };
 enum { REFUND_AT, REFUND_KEPT, REFUND_PRICE, REFUND_SEATS };
 enum { CONTACT_NAME, CONTACT_EMAIL, CONTACT_PHONE, CONTACT_LANGUAGE };
+enum { TICKET_STATE_SERIAL, TICKET_STATE_ID_ADMITS };
+enum { TICKET_ISSUER, TICKET_SERIAL, TICKET_SCANNED_AT, TICKET_DOOR };
 enum { REMOVED_EVENT, REMOVED_SEAT, REMOVED_CATEGORY, REMOVED_CURRENCY };
 
 enum order_column_type {

@@ -51,6 +51,9 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
  * *index unless that is NULL. Returns the same errors as cluster_batch_open(). */
 int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
                 struct error *e);
+/* Like record_save(), but sets `count` records, at least one, in the same transaction. */
+int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
+                 struct error *e);
 
 /* ---- Raising the feature level (feature_raise.c) --------------------------------------------- */
 

@@ -8,20 +8,26 @@
 #include "base/log.h"
 #include "cluster/core/feature.h"
 
-/* Adds a transaction that sets the record to the open batch, and encodes the batch into `entry`. */
-static int fill_batch(struct cluster *c, const char *name, struct span bytes, uint64_t time_ms,
+/* Adds a transaction that sets the records to the open batch, and encodes the batch into `entry`.
+ */
+static int fill_batch(struct cluster *c, const struct kv *records, size_t count, uint64_t time_ms,
                       struct buf *entry, struct error *e)
 {
-    struct effect f = { .kind = EFFECT_RECORD_SET, .id = span_of(name), .text = bytes };
     entry_begin(entry, time_ms, cluster_batch_digest(c), cluster_feature_level(c));
     store_tx_begin(c->store);
-    int rv = store_do(c->store, &f, e);
+    int rv = 0;
+    for (size_t i = 0; i < count && rv == 0; i++) {
+        struct effect f = { .kind = EFFECT_RECORD_SET,
+                            .id = records[i].key,
+                            .text = records[i].value };
+        rv = store_do(c->store, &f, e);
+    }
     if (rv != 0) {
         store_tx_undo(c->store);
         return rv;
     }
     struct entry_tx tx = { .user = span_of(""),
-                           .command = span_of(name),
+                           .command = records[0].key,
                            .args = span_make("\0", 1), /* An empty argument list. */
                            .request = span_of(""),
                            .effects = store_tx_effects(c->store) };
@@ -31,8 +37,8 @@ static int fill_batch(struct cluster *c, const char *name, struct span bytes, ui
     return 0;
 }
 
-int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
-                struct error *e)
+int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
+                 struct error *e)
 {
     uint64_t at = 0, time_ms = 0;
     struct buf entry = BUF_INIT;
@@ -40,11 +46,12 @@ int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t
     if (rv != 0) {
         return rv;
     }
-    rv = fill_batch(c, name, bytes, time_ms, &entry, e);
+    rv = fill_batch(c, records, count, time_ms, &entry, e);
     if (rv != 0) {
         buf_free(&entry);
         cluster_batch_abandon(c);
-        log_error("the store rejected the cluster record %s: %s", name, e->message);
+        log_error("the store rejected the cluster record %.*s: %s", SPAN_ARG(records[0].key),
+                  e->message);
         return rv;
     }
     rv = propose_internal(c, &entry, e);
@@ -52,4 +59,11 @@ int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t
         *index = at;
     }
     return rv;
+}
+
+int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
+                struct error *e)
+{
+    struct kv record = { span_of(name), bytes };
+    return records_save(c, &record, 1, index, e);
 }

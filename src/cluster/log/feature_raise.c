@@ -8,6 +8,7 @@
 #include "cluster/log/cluster_log.h"
 
 #include "base/log.h"
+#include "base/ticket_cipher.h"
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/log/log_state.h"
@@ -34,6 +35,22 @@ static uint32_t common_level(const struct cluster *c, const char **oldest)
     return level;
 }
 
+/* Proposes the entry that raises the level. Level 3 also needs the secret key of the ticket codes.
+ */
+static int save_level(struct cluster *c, uint32_t from, uint32_t to)
+{
+    const char level[4] = { (char)to, (char)(to >> 8), (char)(to >> 16), (char)(to >> 24) };
+    char key[TICKET_KEY_BYTES];
+    const struct kv records[] = { { span_of(FEATURE_RECORD), span_make(level, sizeof level) },
+                                  { span_of(TICKET_KEY_RECORD), span_make(key, sizeof key) } };
+    bool needs_key = from < LEVEL_ORDERS_AND_PLUGINS && to >= LEVEL_ORDERS_AND_PLUGINS;
+    if (needs_key) {
+        c->env->ops->random(c->env, key, sizeof key);
+    }
+    struct error e = { 0 };
+    return records_save(c, records, needs_key ? 2 : 1, NULL, &e);
+}
+
 void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);
@@ -51,14 +68,7 @@ void feature_raise_run(struct cluster *c)
         }
         return;
     }
-    struct buf b = BUF_INIT;
-    buf_put_u32(&b, common);
-    struct error e = { 0 };
-    int rv = b.failed
-                 ? ERR_NOMEM
-                 : record_save(c, FEATURE_RECORD, span_make((const char *)b.data, b.len), NULL, &e);
-    buf_free(&b);
-    if (rv == 0) {
+    if (save_level(c, level, common) == 0) {
         log_info("all members support feature level %u; raising the cluster's level from %u",
                  common, level);
     } /* After an error, such as a full pipeline, the next pass of the work loop tries again. */

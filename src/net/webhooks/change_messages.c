@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "base/json.h"
-#include "base/json_read.h"
+#include "base/json_find.h"
 #include "net/webhooks/order_acts.h"
 #include "policy/response/response_json.h"
 
@@ -61,8 +61,9 @@ struct message_builder {
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
-    struct buf removed; /* length-prefixed IDs of removed events, whose messages come last */
-    struct buf offers;  /* length-prefixed IDs of the holds that a waiting list offered */
+    struct buf removed;   /* length-prefixed IDs of removed events, whose messages come last */
+    struct buf offers;    /* length-prefixed IDs of the holds that a waiting list offered */
+    struct buf check_ins; /* length-prefixed JSON objects, whose messages follow those of orders */
     struct order_acts acts;
     struct order_change change;
     struct buf body;
@@ -235,6 +236,22 @@ static void emit_event(struct message_builder *t, struct span id)
     t->number++;
 }
 
+/* Emits a ticket.admitted message. lua/commands/admission.lua has written its data to the log. */
+static void emit_check_in(struct message_builder *t, struct span data)
+{
+    char id[ID_BYTES_MAX + 1] = "";
+    if (is_wanted(t, MESSAGE_ADMITTED)) {
+        (void)json_find_string(data, "event", id, sizeof id);
+        const struct event *ev = store_event(t->store, span_of(id));
+        buf_clear(&t->body);
+        put_head(&t->body, types[MESSAGE_ADMITTED], t->time_ms);
+        buf_put(&t->body, data.data, data.len);
+        buf_put_u8(&t->body, '}');
+        emit_message(t, MESSAGE_ADMITTED, ev != NULL ? ev->number : 0);
+    }
+    t->number++;
+}
+
 static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
 {
     struct reader r;
@@ -251,6 +268,8 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
         case EFFECT_EMIT:
             if (span_is(f.id, "wait")) {
                 add_offer(t, f.text);
+            } else if (span_is(f.id, "usher:admitted")) {
+                buf_put_span(&t->check_ins, f.text);
             }
             break;
         default: acts_put(&t->acts, &f);
@@ -279,14 +298,20 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     }
     store_order_changes(s, on_change, &t);
     end_order(&t);
+    reader_init(&r, t.check_ins.data, t.check_ins.len);
+    while (reader_left(&r) > 0) {
+        emit_check_in(&t, reader_bytes(&r));
+    }
     reader_init(&r, t.removed.data, t.removed.len);
     while (reader_left(&r) > 0) {
         emit_event(&t, reader_bytes(&r));
     }
     bool whole = acts_free(&t.acts);
-    t.failed = t.failed || t.removed.failed || t.offers.failed || scratch.failed || !whole;
+    t.failed = t.failed || t.removed.failed || t.offers.failed || t.check_ins.failed ||
+               scratch.failed || !whole;
     buf_free(&t.removed);
     buf_free(&t.offers);
+    buf_free(&t.check_ins);
     buf_free(&scratch);
     buf_free(&t.body);
     buf_free(&t.change.freed);

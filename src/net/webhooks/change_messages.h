@@ -3,7 +3,8 @@
  *
  *   {"type":"order.booked","timestamp":"2026-05-01T10:00:00.250Z","data":{...}}
  *
- * `data` is the order as the `order` command returns it, or the event as `events` returns it. */
+ * `data` is the order as the `order` command returns it, the event as `events` returns it, or a
+ * check-in. */
 #ifndef USHER_NET_CHANGE_MESSAGES_H
 #define USHER_NET_CHANGE_MESSAGES_H
 
@@ -19,7 +20,8 @@
     X(MESSAGE_MOVED, "moved", "order.moved")       /* moved, swapped or split */                   \
     X(MESSAGE_CHANGED, "changed", "order.changed") /* customer, metadata, price, tickets */        \
     X(MESSAGE_SERVED, "served", "order.served")    /* a hold offered by a waiting list */          \
-    X(MESSAGE_EVENT, "event", "event.changed")
+    X(MESSAGE_EVENT, "event", "event.changed")                                                     \
+    X(MESSAGE_ADMITTED, "admitted", "ticket.admitted")
 
 enum message_kind {
 #define X(name, word, type) name,

@@ -12,6 +12,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "base/ticket_cipher.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/policy.h"
 #include "sandbox/lua_codecs.h"
@@ -245,6 +246,12 @@ static void set_feature_level(struct store_box *b, lua_Integer level)
                         .text = span_make(bytes, sizeof bytes) };
     begin_entry(b, 0);
     (void)apply_as_transaction(b, &f, NULL);
+    if (level >= LEVEL_ORDERS_AND_PLUGINS) {
+        static const char key[TICKET_KEY_BYTES] = { 0 };
+        f.id = span_of(TICKET_KEY_RECORD);
+        f.text = span_make(key, sizeof key);
+        (void)apply_as_transaction(b, &f, NULL);
+    }
     end_entry(b);
 }
 

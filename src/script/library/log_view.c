@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "command/command.h"
+#include "command/command_secret.h"
 #include "sandbox/lua_json.h"
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
@@ -18,6 +18,8 @@
 #define ARGS_SHOWN      64
 #define ARG_BYTES_SHOWN 200
 #define EFFECTS_SHOWN   64
+/* The prefix of the keys that contain vouchers and gift cards (lua/engine/code_data.lua). */
+#define CODE_KEYS       "\001code"
 
 static const char *effect_name(int kind)
 {
@@ -52,26 +54,25 @@ static void push_argument(lua_State *L, struct span argument)
 static void set_arguments(lua_State *L, struct span args)
 {
     struct reader r;
-    bool secret = false;
+    struct span command = SPAN_EMPTY, previous = SPAN_EMPTY;
     reader_init(&r, args.data, args.len);
     uint64_t n = reader_varint(&r);
     lua_newtable(L);
     for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
         struct span argument = reader_bytes(&r);
         if (i == 0 || r.failed) {
+            command = argument;
             continue;
         }
-        size_t keep = command_hides_after(argument);
-        if (secret) {
-            lua_pushliteral(L, "***");
-        } else if (keep > 0) {
+        size_t keep;
+        if (command_hides(command, previous, argument, &keep)) {
             lua_pushlstring(L, argument.data, keep);
             lua_pushliteral(L, "***");
             lua_concat(L, 2);
         } else {
             push_argument(L, argument);
         }
-        secret = command_hides_next(argument);
+        previous = argument;
         lua_rawseti(L, -2, (lua_Integer)i);
     }
     if (n > ARGS_SHOWN + 1) {
@@ -95,7 +96,9 @@ static void push_effect(lua_State *L, const struct effect *f)
             text[n] = (char)(text[n] + 32);
         }
     }
-    struct span id = text_beginning(f->id, 140);
+    bool names_code =
+        f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
+    struct span id = text_beginning(f->id, names_code ? strlen(CODE_KEYS) : 140);
     (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", id.len > 0 ? " " : "", (int)id.len,
                    id.len > 0 ? id.data : "", id.len < f->id.len ? "..." : "");
     lua_pushstring(L, text);

@@ -2,7 +2,7 @@
  *
  * {"time":1795477303120,"client":7,"user":"app","command":"hold","words":["1","ann","A1"]}
  *
- * The values of --code and --password are replaced by ***, because even operators must not see
+ * Passwords and codes are replaced by ***, because even operators must not see
  * them. Without a subscriber, the feed costs one branch per request. */
 #include "service/service.h"
 
@@ -10,23 +10,20 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "command/command_secret.h"
 #include "service/watching/seat_watch.h"
 
 #define ARGS_SHOWN      64 /* Arguments shown per request, which keeps the line readable. */
 #define ARG_BYTES_SHOWN 256
 
-static void put_argument(struct buf *b, struct span argument)
+/* Writes the first `keep` bytes of an argument, followed by `mark` of three characters. */
+static void put_beginning(struct buf *b, struct span argument, size_t keep, const char *mark)
 {
-    static const char mark[] = "...";
-    char text[ARG_BYTES_SHOWN + sizeof mark];
-    struct span shown = text_beginning(argument, ARG_BYTES_SHOWN);
-    if (shown.len == argument.len) {
-        json_put_string(b, argument);
-        return;
-    }
+    char text[ARG_BYTES_SHOWN + 3];
+    struct span shown = text_beginning(argument, keep < ARG_BYTES_SHOWN ? keep : ARG_BYTES_SHOWN);
     memcpy(text, shown.data, shown.len);
-    memcpy(text + shown.len, mark, sizeof mark);
-    json_put_string(b, span_make(text, shown.len + sizeof mark - 1));
+    memcpy(text + shown.len, mark, 3);
+    json_put_string(b, span_make(text, shown.len + 3));
 }
 
 static void put_arguments(struct buf *b, const struct request *r)
@@ -35,14 +32,14 @@ static void put_arguments(struct buf *b, const struct request *r)
     buf_put_u8(b, '[');
     for (size_t i = 1; i < r->argc && i <= ARGS_SHOWN; i++) {
         struct span argument = r->argv[i];
-        size_t keep = command_hides_after(argument);
+        size_t keep;
         json_put_comma(b);
-        if (command_hides_next(r->argv[i - 1])) {
-            buf_put_str(b, "\"***\"");
-        } else if (keep > 0) {
-            buf_printf(b, "\"%.*s***\"", (int)keep, argument.data);
+        if (command_hides(r->argv[0], r->argv[i - 1], argument, &keep)) {
+            put_beginning(b, argument, keep, "***");
+        } else if (argument.len > ARG_BYTES_SHOWN) {
+            put_beginning(b, argument, ARG_BYTES_SHOWN, "...");
         } else {
-            put_argument(b, argument);
+            json_put_string(b, argument);
         }
     }
     if (r->argc > ARGS_SHOWN + 1) {

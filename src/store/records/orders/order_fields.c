@@ -37,7 +37,10 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
         { "event", COLUMN_TEXT }, { "seat", COLUMN_TEXT }, { "category", COLUMN_TEXT },
         { "currency", COLUMN_TEXT } } },
     [ORDER_TICKET_STATE] = { "ticket_state", SHAPE_ROW, NOT_COPIED_BY_SPLIT, {
-        { "state", COLUMN_TEXT } } },
+        { "serial", COLUMN_INT }, { "id_admits", COLUMN_OPTIONAL_INT } } },
+    [ORDER_TICKETS] = { "tickets", SHAPE_TICKETS, 0, {
+        { "issuer", COLUMN_TEXT }, { "serial", COLUMN_OPTIONAL_INT },
+        { "scanned_at", COLUMN_OPTIONAL_INT }, { "door", COLUMN_TEXT } } },
 };
 /* clang-format on */
 

@@ -377,6 +377,12 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
     struct effect migrate = { .kind = EFFECT_ORDER_MIGRATE, .id = order_id(o) };
     migrate.time_ms = untyped_booked_ms(o, convert_order(s, o));
+    if (o->status == ORDER_BOOKED) { /* Its printed tickets show only the order's ID. */
+        struct order_row state = { .number = { [TICKET_STATE_ID_ADMITS] = 1 } };
+        size_t start = order_field_begin(&s->converted, ORDER_TICKET_STATE);
+        order_row_put(&s->converted, ORDER_TICKET_STATE, &state);
+        order_field_end(&s->converted, start);
+    }
     migrate.fields = buf_span(&s->converted);
     if (s->converted.failed) {
         return no_memory(e);

@@ -1,0 +1,11 @@
+/* Finds the secrets in a request, which `monitor`, `log` and rehearsals show as ***. */
+#ifndef USHER_COMMAND_SECRET_H
+#define USHER_COMMAND_SECRET_H
+
+#include "base/buf.h"
+
+/* Returns whether `word`, an argument of `command` that follows the argument `previous`, holds a
+ * secret. If so, sets *shown to the number of its first bytes that may be shown. */
+bool command_hides(struct span command, struct span previous, struct span word, size_t *shown);
+
+#endif

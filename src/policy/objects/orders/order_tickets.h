@@ -1,0 +1,48 @@
+/* The tickets of an order, and the identities from which their codes are derived.
+ *
+ * A booking writes nothing about its tickets. A ticket without a stored identity gets the order's
+ * next unused serial number, counted in the order of its places. rules/ticket_changes.c stores the
+ * identities just before the places of a booked order change, and the store then keeps each one
+ * with its ticket. Serial numbers are never reused, so a code that is void stays void.
+ *
+ * A ticket that is split off keeps its identity, which names the order that issued it. A key that
+ * starts with TICKET_HOLDER_PREFIX leads from that order to the one that holds the ticket. */
+#ifndef USHER_POLICY_ORDER_TICKETS_H
+#define USHER_POLICY_ORDER_TICKETS_H
+
+#include "base/ticket_cipher.h"
+#include "policy/vm/vm.h"
+
+/* The ID of the issuing order and the ID of the holding order follow, without a separator. */
+#define TICKET_HOLDER_PREFIX POLICY_INTERNAL_PREFIX "ticket-holder:"
+
+struct ticket {
+    struct ticket_id id;
+    struct place place; /* The order's entry that the ticket belongs to. */
+    int64_t scanned_ms; /* When its code was accepted at the door, or 0. */
+    struct span door;   /* The door of that scan. It points into the order. */
+};
+
+struct tickets {
+    int64_t last_serial; /* The highest serial number that the order has issued. */
+    bool stored;         /* Every ticket's identity is stored in the order. */
+    bool id_admits;      /* The order's ID is accepted as a ticket for all of its places. */
+    uint32_t count;
+    struct ticket ticket[];
+};
+
+/* Returns whether the cluster issues ticket codes and the order can have them. Does not raise. */
+bool tickets_enabled(const struct store *s, const struct order *o);
+/* Returns whether the door accepts the ID of this booked order in place of ticket codes. Does not
+ * raise. */
+bool tickets_id_admits(const struct store *s, const struct order *o);
+/* Reads the tickets of an order for which tickets_enabled() is true. [-0, +1] */
+struct tickets *tickets_read(lua_State *L, const struct order *o);
+/* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
+void tickets_push(lua_State *L, const struct order *o);
+
+/* tx:ticket(code) returns the order that has the ticket and the ticket's position in it. Otherwise
+ * it returns nil and "void" or "unknown". */
+int tx_ticket(lua_State *L);
+
+#endif

@@ -1,0 +1,216 @@
+/* Writes the identities of tickets.
+ *
+ * T1: Each ticket of a booked order has exactly one identity, and no other ticket has it.
+ * T2: An identity that has left its ticket never returns to any ticket.
+ * T3: A booked order has a holder key for each other order that issued one of its tickets. */
+#include "policy/rules/ticket_changes.h"
+
+#include "policy/objects/orders/order_tickets.h"
+#include "policy/rules/rules.h"
+#include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
+
+/* An upper bound for the encoded size of one ticket or of the ticket state, without the door. */
+#define ROW_BYTES_MAX 64
+
+/* Returns the order if it is booked and has ticket codes, and NULL otherwise. */
+static const struct order *booked_order(const struct store *s, struct span id)
+{
+    const struct order *o = id.len > 0 ? store_order(s, id) : NULL;
+    return o != NULL && o->status == ORDER_BOOKED && tickets_enabled(s, o) ? o : NULL;
+}
+
+bool tickets_affected_by(const struct store *s, const struct effect *f)
+{
+    bool changes = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
+                   f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
+    return changes && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL);
+}
+
+/* Returns a buffer that Lua owns. The caller must not exceed its capacity. [-0, +1] */
+static struct buf push_buffer(lua_State *L, size_t capacity)
+{
+    return (struct buf){ .data = lua_newuserdatauv(L, capacity, 0), .cap = capacity };
+}
+
+/* Stores the identities and scans of all tickets in the order. [-0, +0] */
+static void save_tickets(lua_State *L, struct span id, const struct tickets *all)
+{
+    size_t capacity = ROW_BYTES_MAX;
+    for (uint32_t i = 0; i < all->count; i++) {
+        capacity += ROW_BYTES_MAX + all->ticket[i].door.len;
+    }
+    struct buf encoded = push_buffer(L, capacity), patch = push_buffer(L, capacity);
+    struct span *rows = lua_newuserdatauv(L, all->count * sizeof *rows, 0);
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct ticket *t = &all->ticket[i];
+        struct order_row row = {
+            .number = { [TICKET_SERIAL] = t->id.serial, [TICKET_SCANNED_AT] = t->scanned_ms },
+            .text = { [TICKET_ISSUER] = span_make(t->id.order, ORDER_ID_BYTES),
+                      [TICKET_DOOR] = t->door }
+        };
+        size_t start = encoded.len;
+        order_row_put(&encoded, ORDER_TICKETS, &row);
+        rows[i] = span_make((const char *)encoded.data + start, encoded.len - start);
+    }
+    struct order_row state = { .number = { [TICKET_STATE_SERIAL] = all->last_serial,
+                                           [TICKET_STATE_ID_ADMITS] = all->id_admits } };
+    size_t start = order_field_begin(&patch, ORDER_TICKET_STATE);
+    order_row_put(&patch, ORDER_TICKET_STATE, &state);
+    order_field_end(&patch, start);
+    start = order_field_begin(&patch, ORDER_TICKETS);
+    order_tickets_put(&patch, rows, all->count);
+    order_field_end(&patch, start);
+    struct effect f = { .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = buf_span(&patch) };
+    do_effect(L, &f);
+    lua_pop(L, 3);
+}
+
+/* Creates or deletes the holder keys of an order, unless it is not booked (T3). [-0, +0] */
+static void set_holder_keys(lua_State *L, struct span id, bool present)
+{
+    const struct order *o = booked_order(vm_store(L), id);
+    if (o == NULL || store_order_field(vm_store(L), o, ORDER_TICKETS).len == 0) {
+        return;
+    }
+    const struct tickets *all = tickets_read(L, o);
+    const size_t prefix = sizeof TICKET_HOLDER_PREFIX - 1;
+    char key[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES + ORDER_ID_BYTES];
+    memcpy(key, TICKET_HOLDER_PREFIX, prefix);
+    memcpy(key + prefix + ORDER_ID_BYTES, id.data, ORDER_ID_BYTES);
+    for (uint32_t i = 0; i < all->count; i++) {
+        const char *issuer = all->ticket[i].id.order;
+        memcpy(key + prefix, issuer, ORDER_ID_BYTES);
+        struct effect f = { .kind = EFFECT_KV_SET,
+                            .id = span_make(key, sizeof key),
+                            .text = present ? span_of("true") : SPAN_EMPTY };
+        struct span value;
+        if (memcmp(issuer, id.data, ORDER_ID_BYTES) != 0 &&
+            store_kv(vm_store(L), f.id, &value) != present) {
+            do_effect(L, &f);
+        }
+    }
+    lua_pop(L, 1);
+}
+
+static bool same_place(const struct place *a, const struct place *b)
+{
+    return a->event == b->event && a->number == b->number && a->type == b->type;
+}
+
+/* Moves the scanned tickets of each area behind its unused ones, because a partial cancellation
+ * removes an area's first tickets. Returns whether any ticket moved. */
+static bool put_scanned_last(struct tickets *all)
+{
+    bool moved = false;
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct ticket *early = &all->ticket[i];
+        for (uint32_t k = all->count - 1; k > i && early->scanned_ms != 0; k--) {
+            struct ticket late = all->ticket[k];
+            if (late.scanned_ms == 0 && same_place(&early->place, &late.place)) {
+                all->ticket[k] = *early;
+                *early = late;
+                moved = true;
+            }
+        }
+    }
+    return moved;
+}
+
+/* Stores the identities of an order's tickets before the effect changes its places. [-0, +0] */
+static void prepare_order(lua_State *L, struct span id, const struct effect *f)
+{
+    const struct order *o = booked_order(vm_store(L), id);
+    bool ends = f->kind == EFFECT_FINISH && f->places_count == 0;
+    if (o == NULL) {
+        return;
+    }
+    if (!ends && f->kind != EFFECT_GIVE) {
+        struct tickets *all = tickets_read(L, o);
+        bool moved = f->kind == EFFECT_FINISH && put_scanned_last(all);
+        if (moved || !all->stored) {
+            save_tickets(L, id, all);
+        }
+        lua_pop(L, 1);
+    }
+    set_holder_keys(L, id, false);
+}
+
+/* Gives all tickets of a booked order new identities. Tickets that were scanned stay used. */
+static void reissue(lua_State *L, struct span id)
+{
+    struct tickets *all = tickets_read(L, vm_order(L, id));
+    if (all->last_serial > TICKET_SERIAL_MAX / 2) {
+        vm_rejectf(L, ERR_LIMIT, "the order's tickets have been reissued too often");
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        memcpy(all->ticket[i].id.order, id.data, ORDER_ID_BYTES);
+        all->ticket[i].id.serial = ++all->last_serial;
+    }
+    all->id_admits = false;
+    save_tickets(L, id, all);
+    lua_pop(L, 1);
+}
+
+struct ticket_change {
+    const struct effect *f;
+    void (*apply)(lua_State *L, const struct effect *f); /* NULL for a reissue. */
+};
+
+/* Applies the struct ticket_change that stack index 1 points to, for use with pcall. */
+static int change_entry(lua_State *L)
+{
+    const struct ticket_change *change = lua_touserdata(L, 1);
+    const struct effect *f = change->f;
+    /* Copy the IDs, because effects can move orders in memory. */
+    vm_push_span(L, f->id);
+    vm_push_span(L, f->id2);
+    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3);
+    prepare_order(L, id, f);
+    prepare_order(L, id2, f);
+    if (change->apply != NULL) {
+        change->apply(L, f);
+    }
+    if (f->kind == EFFECT_GIVE) {
+        reissue(L, id);
+    }
+    set_holder_keys(L, id, true);
+    set_holder_keys(L, id2, true);
+    return 0;
+}
+
+void tickets_apply_effect(lua_State *L, const struct effect *f,
+                          void (*apply)(lua_State *L, const struct effect *f))
+{
+    struct ticket_change change = { f, apply };
+    size_t mark = store_tx_mark(vm_store(L));
+    lua_pushcfunction(L, change_entry);
+    lua_pushlightuserdata(L, &change);
+    if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
+        store_tx_undo_to(vm_store(L), mark);
+        lua_error(L);
+    }
+}
+
+int tx_reissue(lua_State *L)
+{
+    object_check_tx(L);
+    const struct order *o = object_order(L, 2);
+    if (vm_of(L)->read_only) {
+        return luaL_error(L, "this command is read-only and cannot change anything");
+    }
+    if (!tickets_enabled(vm_store(L), o)) {
+        vm_rejectf(L, ERR_CONFLICT,
+                   "tickets cannot be reissued while a node runs an older version");
+    }
+    if (o->status != ORDER_BOOKED) {
+        vm_rejectf(L, ERR_CONFLICT, "the order is %s, and only a booked order has tickets",
+                   order_status_name(o->status));
+    }
+    vm_push_span(L, order_id(o));
+    /* The tickets change as in a transfer to another customer, but the transfer is not applied. */
+    struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, -1) };
+    tickets_apply_effect(L, &f, NULL);
+    object_push_order(L, f.id);
+    return 1;
+}

@@ -1,0 +1,21 @@
+/* Keeps ticket codes valid, or voids them, when orders change. objects/orders/order_tickets.h
+ * explains how tickets are identified.
+ *
+ * do_effect() calls this module for every effect, so no command can change a booking without it. */
+#ifndef USHER_POLICY_TICKET_CHANGES_H
+#define USHER_POLICY_TICKET_CHANGES_H
+
+#include "policy/vm/vm.h"
+
+/* Returns whether the effect changes the places or the customer of a booked order that has ticket
+ * codes. Does not raise. */
+bool tickets_affected_by(const struct store *s, const struct effect *f);
+/* Applies such an effect with `apply`, together with the effects that update the tickets. If an
+ * error is raised, all of them are undone. [-0, +0] */
+void tickets_apply_effect(lua_State *L, const struct effect *f,
+                          void (*apply)(lua_State *L, const struct effect *f));
+
+/* tx:reissue(order) gives all tickets of a booked order new codes, and returns the order. */
+int tx_reissue(lua_State *L);
+
+#endif
