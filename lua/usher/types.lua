@@ -305,6 +305,21 @@ function Tx:keys(prefix, after, limit) end
 ---@param value? any Its data, which must be encodable as JSON.
 function Tx:emit(name, value) end
 
+--- The options of `tx:enqueue`.
+---@class JobOptions
+---@field at? integer Do not run the job before this time, in milliseconds since 1970.
+---@field delay? integer|string Do not run the job before this much time has passed: milliseconds, or text like `"15m"`.
+---@field key? string Add nothing if a waiting, running or failing job with the same name has this key.
+---@field attempts? integer The number of failures after which the job is dead. The default is 150, about one day.
+
+--- Adds a [durable job](../guides/jobs.md). The leader runs it at least once, after the transaction has committed.
+---@param name string The name that selects the job's handler. It consists of letters, digits, `_`, `-` and `.`.
+---@param data? any What the handler receives as `job.data`. It must be encodable as at most 32 KiB of JSON.
+---@param options? JobOptions When the job runs, and how often.
+---@return string id The job's ID, or that of the existing job with the same key.
+---@return boolean new False if a job with the same key exists.
+function Tx:enqueue(name, data, options) end
+
 --- Returns the codes, such as vouchers and presale codes, that the request gave with `--code`.
 ---@param order? Order Also include the codes that this order was bought with.
 ---@return table<string, true> codes The codes.

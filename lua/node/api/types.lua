@@ -9,5 +9,6 @@ require "node.api.types.events"
 require "node.api.types.policies"
 require "node.api.types.cluster"
 require "node.api.types.interfaces"
+require "node.api.types.jobs"
 
 return require("node.api.declare").types

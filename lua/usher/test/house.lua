@@ -699,4 +699,6 @@ function House:deploy(policy)
     return version
 end
 
+for name, method in pairs(require "usher.test.jobs") do House[name] = method end
+
 return M

@@ -66,6 +66,12 @@ struct pregenerated_ids {
     size_t count;
 };
 
+/* What tx:enqueue counts in order to generate job IDs and to limit a transaction. */
+struct job_counters {
+    uint64_t index, epoch; /* The log entry of `sequence`, and the call of `enqueued`. */
+    uint32_t sequence, enqueued;
+};
+
 struct policy {
     struct sandbox sb;           /* Must be the first member, because vm_of() casts to it. */
     struct random random;        /* Source of order IDs and tx:random. */
@@ -79,6 +85,7 @@ struct policy {
     struct rule_state rule_state;
     struct pregenerated_ids pregenerated;
     struct user_table user_table;
+    struct job_counters jobs;
 
     /* The remaining fields describe the call being evaluated. */
     uint64_t epoch;          /* Incremented for each call, which invalidates older objects. */

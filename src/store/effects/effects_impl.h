@@ -29,6 +29,7 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e);
 int do_block(struct store *s, const struct effect *f, struct error *e);
 int do_unblock(struct store *s, const struct effect *f, struct error *e);
 int do_kv_set(struct store *s, const struct effect *f, struct error *e);
+int do_job(struct store *s, const struct effect *f, struct error *e);
 int do_result(struct store *s, const struct effect *f, struct error *e);
 int do_result_drop(struct store *s, const struct effect *f, struct error *e);
 int do_policy_put(struct store *s, const struct effect *f, struct error *e);

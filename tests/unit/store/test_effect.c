@@ -189,6 +189,17 @@ static void same_effect(const struct effect *a, const struct effect *b)
         assert_int_equal(a->code, b->code);
         assert_int_equal(a->args_digest, b->args_digest);
         break;
+    case EFFECT_JOB:
+        CHECK_SPAN(id);
+        CHECK_SPAN(id2);
+        CHECK_SPAN(id3);
+        CHECK_SPAN(text);
+        CHECK_SPAN(request);
+        assert_int_equal(a->code, b->code);
+        assert_int_equal(a->until_ms, b->until_ms);
+        assert_int_equal(a->number, b->number);
+        assert_int_equal(a->set, b->set);
+        break;
     case EFFECT_RESULT_DROP: assert_int_equal(a->time_ms, b->time_ms); break;
     case EFFECT_GIVE:
         CHECK_SPAN(id);

@@ -1,0 +1,275 @@
+--- The commands for durable jobs: `enqueue`, `jobs`, and `finish-jobs`, with which the leader records outcomes.
+--- A queue is written as OWNER/NAME. A scope is a queue, an owner, or "" for all queues.
+local helpers = require "engine.order_helpers"
+
+--- The most jobs that one `jobs drop` or `jobs retry` changes, which takes about 20 ms.
+local CHANGED_MAX = 20000
+local STATES = { "waiting", "failing", "dead" }
+
+local function need_admin(tx, what)
+    if tx.user.access ~= "admin" then deny { code = "NOPERM", message = what .. " needs access `admin`" } end
+end
+
+-- ---- enqueue -------------------------------------------------------------------------
+
+--- Returns the queue that `enqueue NAME` means for this user. A plugin can add only to its own queues.
+local function queue_for(tx, name)
+    local plugin = tx.user.name:match "^plugin:(.+)$"
+    if plugin then return plugin .. "/" .. name end
+    need_admin(tx, "`enqueue`")
+    return name:find("/", 1, true) and name or "policy/" .. name
+end
+
+local function enqueue(tx, req)
+    local queue = queue_for(tx, req.name)
+    local options = { at = req.at, delay = req.delay, key = req.key, attempts = req.attempts }
+    local id, new = tx:job_add(queue, req.data and json.decode(req.data), options)
+    return { id = id, queue = queue, already = not new or nil }
+end
+
+-- ---- jobs ----------------------------------------------------------------------------
+
+--- Returns the queues in a scope, sorted by name.
+local function queues_in(tx, scope)
+    local list = json.list {}
+    for _, queue in ipairs(tx:job_queues()) do
+        if scope == "" or queue.queue == scope or queue.queue:match "^[^/]*" == scope then list[#list + 1] = queue end
+    end
+    table.sort(list, function(a, b) return a.queue < b.queue end)
+    return list
+end
+
+local function is_id(text) return #text == 26 and text:find "^%d[%u%d]+$" ~= nil end
+
+--- Returns the job with this ID from whichever queue has it, or rejects the request.
+local function find(tx, id)
+    for _, queue in ipairs(tx:job_queues()) do
+        local job = tx:job(queue.queue, id, true)
+        if job then return job end
+    end
+    deny { code = "NOTFOUND", message = ("there is no job '%s'"):format(id),
+        hint = "a job is deleted when it succeeds" }
+end
+
+--- Lists the jobs in one state. The cursor `after` is QUEUE/ID.
+local function list_jobs(tx, scope, state, after)
+    local after_queue, after_id = "", ""
+    if after then after_queue, after_id = after:match "^(.+)/([^/]+)$" end
+    if not after_queue then deny { code = "BADARG", message = "--after must be a cursor from a previous list" } end
+    local list = {}
+    for _, queue in ipairs(queues_in(tx, scope)) do
+        if queue.queue >= after_queue then
+            local from = queue.queue == after_queue and after_id or ""
+            local page = tx:job_list(queue.queue, state, from, helpers.LIST_MAX + 1 - #list)
+            table.move(page, 1, #page, #list + 1, list)
+        end
+    end
+    if #list <= helpers.LIST_MAX then return helpers.list(list, false) end
+    list[#list] = nil
+    return helpers.list(list, true, ("jobs list %s--state %s --after %s/%s"):format(
+        scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
+end
+
+--- Drops or retries the jobs of a scope that are in `states`. Returns their number, and whether more are left.
+local function change_scope(tx, action, scope, states)
+    local changed, more = 0, false
+    for _, queue in ipairs(queues_in(tx, scope)) do
+        for _, state in ipairs(states) do
+            local count = math.min(queue[state], CHANGED_MAX - changed)
+            if count > 0 then tx:job_change(queue.queue, action, state, count) end
+            changed, more = changed + count, more or count < queue[state]
+        end
+    end
+    return changed, more
+end
+
+--- Drops or retries one job, or the jobs of a scope. `states` applies if the request has no --state.
+local function change(tx, req, states)
+    local action, target = req.action, req.target or ""
+    if is_id(target) then
+        local job = find(tx, target)
+        if req.state and job.state ~= req.state then
+            deny { code = "CONFLICT", message = ("job %s is %s"):format(job.id, job.state) }
+        end
+        tx:job_change(job.queue, action, job.id)
+        return { action = action, changed = 1 }
+    end
+    local changed, more = change_scope(tx, action, target, req.state and { req.state } or states)
+    local again = "jobs " .. action .. (req.target and " " .. target or "")
+        .. (req.state and " --state " .. req.state or "")
+    return { action = action, changed = changed, next = more and again or nil }
+end
+
+local actions = {}
+
+function actions.list(tx, req)
+    if req.state then return list_jobs(tx, req.target or "", req.state, req.after) end
+    return queues_in(tx, req.target or "")
+end
+
+function actions.show(tx, req)
+    need_admin(tx, "showing a job's data")
+    if not req.target then deny { code = "BADARG", message = "`jobs show` needs a job's ID" } end
+    return find(tx, req.target)
+end
+
+function actions.retry(tx, req)
+    if req.state == "waiting" then
+        deny { code = "BADARG", message = "only failing and dead jobs can be retried" }
+    end
+    return change(tx, req, { "failing", "dead" })
+end
+
+function actions.drop(tx, req)
+    need_admin(tx, "`jobs drop`")
+    if (req.target or "") == "" and not req.state then
+        deny { code = "BADARG", message = "`jobs drop` needs a job, a queue, an owner or --state",
+            hint = "jobs drop --state dead" }
+    end
+    return change(tx, req, STATES)
+end
+
+function actions.pause(tx, req)
+    local scope = req.target or ""
+    if is_id(scope) or req.state then
+        deny { code = "BADARG", message = ("`jobs %s` applies to whole queues"):format(req.action) }
+    end
+    tx:job_change(scope, req.action)
+    return queues_in(tx, scope)
+end
+
+actions.resume = actions.pause
+
+--- Responds to a repeated request without changing anything.
+local function jobs_again(tx, req)
+    if req.action == "drop" or req.action == "retry" then
+        return { action = req.action, changed = 0, already = true }
+    end
+    return (req.action == "show" and actions.show or actions.list)(tx, req)
+end
+
+-- ---- finish-jobs ---------------------------------------------------------------------
+
+local OUTCOME_FIELDS = { queue = "string", id = "string", attempt = "number", error = "string?", last = "boolean?",
+    repeat_ms = "number?" }
+
+local function check_outcome(outcome)
+    if type(outcome) ~= "table" then deny { code = "BADARG", message = "an outcome must be a JSON object" } end
+    for field, kind in pairs(OUTCOME_FIELDS) do
+        local given = type(outcome[field])
+        if not (kind == given or kind == given .. "?" or given == "nil" and kind:sub(-1) == "?") then
+            deny { code = "BADARG", message = ("an outcome's `%s` must be a %s"):format(field, kind:match "%a+") }
+        end
+    end
+end
+
+--- Replaces a job with a later one that has the same data. If the limits forbid that, the attempt fails instead, so
+--- that the other outcomes are still recorded.
+local function repeat_job(tx, job, delay)
+    local ok, problem = tx:attempt(function()
+        tx:job_change(job.queue, "drop", job.id)
+        tx:job_add(job.queue, job.data, { delay = delay, key = job.key, attempts = job.attempts })
+    end)
+    if not ok then tx:job_fail(job.queue, job.id, type(problem) == "table" and problem.message or problem) end
+end
+
+--- Records one outcome. Returns false if it is stale, because the job is gone or that attempt is already recorded.
+local function record(tx, outcome)
+    local job = tx:job(outcome.queue, outcome.id, outcome.repeat_ms ~= nil)
+    if not job then return false end
+    if outcome.error then
+        if job.state == "dead" or job.failures + 1 ~= outcome.attempt then return false end
+        tx:job_fail(job.queue, job.id, outcome.error, outcome.last or outcome.attempt >= job.attempts)
+    elseif outcome.repeat_ms then
+        repeat_job(tx, job, outcome.repeat_ms)
+    else
+        tx:job_change(job.queue, "drop", job.id)
+    end
+    return true
+end
+
+local function finish(tx, req)
+    local outcomes, recorded = json.decode(req.outcomes), 0
+    if type(outcomes) ~= "table" or not json.is_list(outcomes) or #outcomes > helpers.LIST_MAX then
+        deny { code = "BADARG", message = "the outcomes must be a JSON list of at most 1,000 objects" }
+    end
+    for _, outcome in ipairs(outcomes) do
+        check_outcome(outcome)
+        if record(tx, outcome) then recorded = recorded + 1 end
+    end
+    return { recorded = recorded }
+end
+
+return {
+    command {
+        name = "enqueue", group = "scripts", kind = "transaction", access = "client",
+        since = "0.3.0", response = "Enqueued",
+        summary = "Add a durable job",
+        example = [[enqueue remind '{"event":"1"}' --delay 2h]],
+        description = [[Adds a job, as `tx:enqueue` does in a transaction. A plugin adds it to its own queue. Any other
+            user needs access `admin`, and adds it to the policy's queue unless the name is `PLUGIN/NAME`.]],
+        args = {
+            { "name", "string", help = "the job's name, which selects its handler" },
+            { "data", "json", optional = true, help = "the data that the handler receives" },
+        },
+        options = {
+            { "at", "time", help = "do not run the job before this time" },
+            { "delay", "duration", help = "do not run the job before this much time has passed" },
+            { "key", "string", help = "add nothing if a waiting or failing job of this queue has the same key" },
+            { "attempts", "int", help = "the number of failures after which the job is dead; defaults to 150" },
+        },
+        errors = {
+            BADARG = "The name, the key or the number of attempts is invalid, or both `--at` and `--delay` are given.",
+            CONFLICT = "A node still runs a version without jobs.",
+            LIMIT = "The owner has too many jobs.",
+            NOPERM = "The user is neither a plugin nor an admin.",
+            TOOBIG = "The data is larger than 32 KiB.",
+        },
+        run = enqueue,
+        again = function(tx, req) return { queue = queue_for(tx, req.name), already = true } end,
+    },
+    command {
+        name = "jobs", group = "scripts", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "JobQueue[]|(Job|More)[]|Job|JobsChanged",
+        summary = "List, retry, drop, pause and resume durable jobs",
+        example = "jobs",
+        description = [[Without arguments, lists each queue that has jobs. `jobs list --state dead` lists the jobs
+            themselves, without their data. `jobs show ID` includes the data.
+
+            `retry` runs failing and dead jobs now, and `drop` deletes jobs. Each changes at most 20,000 jobs, and
+            returns `next` if more are left. `pause` keeps jobs from starting until `resume`.
+
+            `show` and `drop` need access `admin`.]],
+        args = {
+            { "action", "one_of", choices = { "list", "show", "retry", "drop", "pause", "resume" }, default = "list",
+                help = "what to do" },
+            { "target", "string", optional = true,
+                help = "a job's ID, a queue such as crm/notify, or an owner such as crm; defaults to all queues" },
+        },
+        options = {
+            { "state", "one_of", choices = STATES, help = "only jobs in this state" },
+            { "after", "string", meta = "CURSOR", help = "continue a list of jobs after this position" },
+        },
+        errors = {
+            BADARG = "The action does not accept this target or state.",
+            CONFLICT = "The job is not in a suitable state, or a node still runs a version without jobs.",
+            NOPERM = "`show` or `drop` is used without access `admin`.",
+            NOTFOUND = "There is no job with this ID.",
+        },
+        run = function(tx, req) return actions[req.action](tx, req) end,
+        again = jobs_again,
+    },
+    command {
+        name = "finish-jobs", group = "scripts", kind = "transaction", access = "admin",
+        since = "0.3.0", response = "JobsFinished",
+        summary = "Record the outcomes of attempts to run jobs",
+        example = "finish-jobs []",
+        description = [[The leader sends this command after it has run jobs, so you will see it in `log`. Each outcome
+            has the job's `queue` and `id`, the number of the `attempt`, and an `error` if the attempt failed. An
+            outcome that is already recorded is ignored.]],
+        args = { { "outcomes", "json", help = "a list of outcomes" } },
+        errors = { BADARG = "An outcome is malformed." },
+        run = finish,
+        again = function() return { recorded = 0 } end,
+    },
+}

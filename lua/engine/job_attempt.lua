@@ -1,0 +1,42 @@
+--- Runs one attempt of a durable job. Node scripts, plugins and in-process tests share this module.
+local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
+local DELAY_MS_MAX = 3650 * UNITS.d
+
+--- Converts milliseconds, or text such as "30s", to milliseconds. Returns nil if the value is invalid.
+local function delay_ms(delay)
+    local ms = math.type(delay) == "integer" and delay or nil
+    local number, unit = tostring(delay):match "^(%d+)(%a+)$"
+    if UNITS[unit] then ms = tonumber(number) * (UNITS[unit] + 0.0) end
+    return ms and ms >= 0 and ms <= DELAY_MS_MAX and math.tointeger(ms) or nil
+end
+
+--- Returns the text of an error value, which may be a rejection.
+local function message_of(problem)
+    local text = tostring(type(problem) == "table" and problem.message or problem)
+    local valid, at = utf8.len(text)
+    return (valid and text or text:sub(1, at - 1)):sub(1, 1000):gsub("[\xC0-\xFF][\x80-\xBF]*$", function(last)
+        return utf8.len(last) and last or ""
+    end)
+end
+
+--- Calls `handler(job)`. The attempt fails if the handler raises an error or returns `nil, message`.
+---@param handler fun(job: RunningJob): any
+---@param job table The job's `id`, `queue`, `name`, `data` and `attempt`.
+---@return { error: string?, last: boolean?, repeat_ms: integer? } outcome The fields that `finish-jobs` expects.
+return function(handler, job)
+    local outcome, methods = {}, {}
+    function methods.give_up(_, reason)
+        outcome.error, outcome.last = message_of(reason or "the handler gave up"), true
+    end
+    function methods.repeat_after(_, delay)
+        outcome.repeat_ms = delay_ms(delay)
+            or error('job:repeat_after takes milliseconds or a duration such as "30s"', 2)
+    end
+    local ok, result, message = pcall(handler, setmetatable(job, { __index = methods }))
+    if not ok then
+        outcome.error = outcome.error or message_of(result)
+    elseif not result and type(message) == "string" then
+        outcome.error = outcome.error or message_of(message)
+    end
+    return outcome
+end

@@ -1,0 +1,80 @@
+--- The methods with which a test fixture lists and runs durable jobs. They use the same commands as the leader.
+local json = require("usher.test.core").json
+local attempt_job = require "engine.job_attempt"
+
+local ADMIN = { user = { name = "test", access = "admin" } }
+--- House:run_jobs stops after this many rounds, because handlers that keep enqueuing due jobs would never finish.
+local ROUNDS_MAX = 100
+
+---@class House
+local House = {}
+
+local function run(self, line)
+    local response, rejection = self:run(line, ADMIN)
+    if not response then error(("%s: %s %s"):format(line[1], rejection.code, rejection.message), 0) end
+    return response
+end
+
+--- Appends the jobs of one queue that are in `state` to `list`, with their data.
+local function add_jobs(self, list, queue, state)
+    local line = { "jobs", "list", queue, "--state", state }
+    repeat
+        local after
+        for _, row in ipairs(run(self, line)) do
+            if row.more then
+                after = row.next:match "%S+$"
+            else
+                list[#list + 1] = run(self, { "jobs", "show", row.id })
+            end
+        end
+        line[6], line[7] = "--after", after
+    until not after
+end
+
+--- Returns the stored jobs, in the order in which they were first due.
+---@param filter? { due: boolean } With `due = true`, only jobs that the leader would start now.
+---@return table[] jobs Each has `id`, `queue`, `name`, `data`, `state`, `attempt` and the other fields of `jobs show`.
+function House:jobs(filter)
+    local due, all, list = filter and filter.due, {}, {}
+    for _, queue in ipairs(run(self, { "jobs" })) do
+        for _, state in ipairs { "waiting", "failing", "dead" } do
+            if not (due and queue.state == "paused") then add_jobs(self, all, queue.queue, state) end
+        end
+    end
+    for _, job in ipairs(all) do
+        job.attempt, job.index = job.failures + 1, nil
+        if not due or job.due_at and job.due_at <= self.now then list[#list + 1] = job end
+    end
+    table.sort(list, function(a, b) return a.id < b.id end)
+    return list
+end
+
+--- Records the outcome of an attempt to run a job, as the leader does.
+---@param job table A job from `house:jobs`.
+---@param outcome? { error: string, last: boolean, repeat_ms: integer } The default is success.
+function House:finish_job(job, outcome)
+    outcome = outcome or {}
+    run(self, { "finish-jobs", json.encode { { queue = job.queue, id = job.id, attempt = job.attempt,
+        error = outcome.error, last = outcome.last, repeat_ms = outcome.repeat_ms } } })
+end
+
+--- Runs every job that is due, including those that the handler enqueues, and records the outcomes.
+---@param handler fun(job: RunningJob) The function that runs a job. An error makes the attempt fail.
+---@return table[] attempts The jobs that were run. Each has `error` if this attempt failed.
+function House:run_jobs(handler)
+    local attempts = {}
+    for _ = 1, ROUNDS_MAX do
+        local due = self:jobs { due = true }
+        if #due == 0 then return attempts end
+        for _, job in ipairs(due) do
+            local outcome = attempt_job(handler,
+                { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.attempt })
+            self:finish_job(job, outcome)
+            job.error = outcome.error
+            attempts[#attempts + 1] = job
+        end
+    end
+    error(("jobs are still due after %d rounds"):format(ROUNDS_MAX), 2)
+end
+
+return House

@@ -1,0 +1,24 @@
+/* The retry schedule that webhook messages and jobs share. */
+#ifndef USHER_BASE_BACKOFF_H
+#define USHER_BASE_BACKOFF_H
+
+#include <stdint.h>
+
+#include "base/limits.h"
+
+#define BACKOFF_MIN_MS WEBHOOK_PAUSE_MIN_MS
+#define BACKOFF_MAX_MS WEBHOOK_PAUSE_MAX_MS
+
+/* Returns the delay after this many consecutive failures: 1 s, 2 s, 4 s and so on, up to 10
+ * minutes. `random` varies it by up to 25 % in either direction, to spread out retries. */
+static inline uint64_t backoff_ms(uint32_t failures, uint32_t random)
+{
+    uint64_t ms = BACKOFF_MIN_MS;
+    for (uint32_t i = 1; i < failures && ms < BACKOFF_MAX_MS; i++) {
+        ms *= 2;
+    }
+    ms = ms < BACKOFF_MAX_MS ? ms : BACKOFF_MAX_MS;
+    return ms * 3 / 4 + random % (ms / 2 + 1);
+}
+
+#endif

@@ -1,0 +1,328 @@
+/* Implements tx:enqueue, and the methods with which the built-in commands manage jobs.
+ *
+ * The leader's decisions are made here: the limits, deduplication and the retry schedule. The store
+ * only records them (store/jobs.h). */
+#include <lauxlib.h>
+#include <string.h>
+
+#include "base/backoff.h"
+#include "base/text.h"
+#include "policy/objects/object.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/tx.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+#include "store/jobs.h"
+
+/* The instructions that are charged for each job that is listed or changed. */
+#define INSTRUCTIONS_PER_JOB 100
+
+/* Returns the store, or rejects the request if older nodes could not apply a job's effects. */
+static struct store *store_with_jobs(lua_State *L)
+{
+    struct store *s = vm_store(L);
+    if (store_feature_level(s) < LEVEL_ORDERS_AND_PLUGINS) {
+        vm_rejectf(L, ERR_CONFLICT, "jobs cannot be used while a node runs an older version");
+    }
+    return s;
+}
+
+static void check_name(lua_State *L, struct span name)
+{
+    if (!job_name_valid(name)) {
+        vm_rejectf(
+            L, ERR_BADARG,
+            "'%.*s' is not a valid name for jobs: use 1 to %d letters, digits, '_', '-' or '.'",
+            SPAN_ARG(text_beginning(name, 80)), JOB_NAME_BYTES_MAX);
+    }
+}
+
+/* ---- Enqueuing ------------------------------------------------------------------------------- */
+
+struct job_options {
+    uint64_t due_ms;
+    uint32_t attempts;
+    struct span key;
+};
+
+/* Reads the optional table {at=, delay=, key=, attempts=} at `index`. */
+static struct job_options read_options(lua_State *L, int index)
+{
+    enum { AT, DELAY, KEY, ATTEMPTS };
+    static const char *const names[] = { "at", "delay", "key", "attempts", NULL };
+    const uint64_t now = vm_of(L)->now_ms;
+    struct job_options o = { .due_ms = now };
+    int times = 0;
+    if (lua_isnil(L, index)) {
+        return o;
+    }
+    vm_check_type(L, index, LUA_TTABLE, "the job's options");
+    lua_pushnil(L);
+    for (int i; (i = vm_fields_next(L, index, names, "tx:enqueue")) >= 0; lua_pop(L, 1)) {
+        times += i == AT || i == DELAY;
+        if (i == AT) {
+            lua_Integer at = vm_check_integer(L, -1, "at");
+            o.due_ms = at > (lua_Integer)now ? (uint64_t)at : now;
+        } else if (i == DELAY) {
+            o.due_ms = now + vm_check_duration(L, -1, "delay");
+        } else if (i == KEY) {
+            o.key = vm_check_span(L, -1, "key");
+            if (o.key.len == 0 || o.key.len > JOB_KEY_BYTES_MAX || !text_is_utf8(o.key)) {
+                vm_rejectf(L, ERR_BADARG, "a job's key must be 1 to %d bytes of UTF-8",
+                           JOB_KEY_BYTES_MAX);
+            }
+        } else {
+            lua_Integer attempts = vm_check_integer(L, -1, "attempts");
+            if (attempts < 1 || attempts > JOB_ATTEMPTS_MAX) {
+                vm_rejectf(L, ERR_BADARG, "a job must have 1 to %d attempts", JOB_ATTEMPTS_MAX);
+            }
+            o.attempts = (uint32_t)attempts;
+        }
+    }
+    if (times > 1) {
+        vm_rejectf(L, ERR_BADARG, "a job can have `at` or `delay`, but not both");
+    }
+    if (o.due_ms > JOB_TIME_MS_MAX) {
+        vm_rejectf(L, ERR_BADARG, "a job must be due before the year 10000");
+    }
+    return o;
+}
+
+struct owner_usage {
+    uint64_t jobs, bytes;
+};
+
+static bool add_usage(void *arg, const struct job_queue *q)
+{
+    struct owner_usage *usage = arg;
+    usage->jobs += q->counts[JOB_WAITING] + q->counts[JOB_FAILING] + q->counts[JOB_DEAD];
+    usage->bytes += q->bytes;
+    return true;
+}
+
+/* Rejects the request if one more job of `bytes` bytes would exceed a limit. */
+static void check_limits(lua_State *L, const struct job_queue *q, size_t bytes)
+{
+    struct policy *p = vm_of(L);
+    struct owner_usage usage = { .jobs = 1, .bytes = bytes };
+    struct error e;
+    if (p->jobs.epoch != p->epoch) {
+        p->jobs.epoch = p->epoch;
+        p->jobs.enqueued = 0;
+    }
+    if (p->jobs.enqueued >= JOBS_PER_TRANSACTION_MAX) {
+        (void)error_set(&e, ERR_LIMIT, "%.*s/%.*s: a transaction can enqueue at most %d jobs",
+                        SPAN_ARG(q->owner), SPAN_ARG(q->name), JOBS_PER_TRANSACTION_MAX);
+        error_hint(&e, "enqueue one job, and let its handler enqueue the others");
+        vm_reject(L, &e);
+    }
+    jobs_each_queue(p->store, q->owner, add_usage, &usage);
+    if (usage.jobs > JOBS_PER_OWNER_MAX || usage.bytes > JOBS_BYTES_PER_OWNER_MAX) {
+        (void)error_set(&e, ERR_LIMIT,
+                        "the job queue of '%.*s' is full: the limit is %d jobs or %d MiB of data",
+                        SPAN_ARG(q->owner), JOBS_PER_OWNER_MAX, JOBS_BYTES_PER_OWNER_MAX >> 20);
+        error_hint(&e, "`jobs` shows why they are waiting, and `jobs drop %.*s` deletes them",
+                   SPAN_ARG(q->owner));
+        vm_reject(L, &e);
+    }
+    p->jobs.enqueued++;
+}
+
+/* Returns the next sequence number of the current log entry. It starts at a random value, so that
+ * separate clusters are unlikely to generate the same job ID. */
+static uint32_t next_sequence(struct policy *p)
+{
+    if (p->jobs.index != store_index(p->store)) {
+        p->jobs.index = store_index(p->store);
+        p->jobs.sequence = (uint32_t)(random_u64(&p->random) >> 33);
+    }
+    return p->jobs.sequence++;
+}
+
+/* Adds a job with the data at stack index 3 and the options at 4. Pushes the job's ID, and whether
+ * it is new. [-0, +2] */
+static int enqueue(lua_State *L, const struct job_queue *q)
+{
+    struct policy *p = vm_of(L);
+    struct store *s = store_with_jobs(L);
+    lua_settop(L, 4);
+    const struct job_options o = read_options(L, 4);
+    struct span holder = o.key.len > 0 ? jobs_key_holder(s, q, o.key) : SPAN_EMPTY;
+    if (holder.len > 0) {
+        vm_push_span(L, holder);
+        lua_pushboolean(L, 0);
+        return 2;
+    }
+    buf_clear(&p->scratch);
+    if (!lua_isnil(L, 3)) {
+        lua_json_encode(L, 3, &p->scratch, NULL);
+    }
+    if (p->scratch.failed) {
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the job's data");
+    }
+    check_limits(L, q, p->scratch.len + o.key.len);
+    char id[JOB_ID_BYTES];
+    job_id_make(o.due_ms, store_index(s), next_sequence(p), id);
+    const struct effect f = { .kind = EFFECT_JOB,
+                              .code = JOB_ADD,
+                              .id = { id, sizeof id },
+                              .id2 = q->owner,
+                              .id3 = q->name,
+                              .text = buf_span(&p->scratch),
+                              .request = o.key,
+                              .number = o.attempts };
+    do_effect(L, &f);
+    vm_push_span(L, f.id);
+    lua_pushboolean(L, 1);
+    return 2;
+}
+
+/* tx:enqueue(name[, data[, options]]) adds a job for the policy or plugin that owns this `tx`. */
+static int tx_enqueue(lua_State *L)
+{
+    object_check_tx(L);
+    const struct job_queue q = { .owner = span_of(JOB_OWNER_POLICY),
+                                 .name = vm_check_span(L, 2, "the job's name") };
+    check_name(L, q.name);
+    return enqueue(L, &q);
+}
+
+/* ---- Methods for the built-in commands ------------------------------------------------------- */
+
+/* Checks `tx`, and parses argument 2 as "OWNER/NAME". If `scope` is true, "OWNER" and "" are valid
+ * too. */
+static struct job_queue check_queue(lua_State *L, bool scope)
+{
+    object_check_tx(L);
+    struct job_queue q = { .owner = vm_check_span(L, 2, "the queue"), .name = SPAN_EMPTY };
+    const char *slash = memchr(q.owner.data, '/', q.owner.len);
+    if (slash != NULL) {
+        size_t owner_len = (size_t)(slash - q.owner.data);
+        q.name = span_make(slash + 1, q.owner.len - owner_len - 1);
+        q.owner.len = owner_len;
+    }
+    if (!scope || slash != NULL || q.owner.len > 0) {
+        check_name(L, q.owner);
+    }
+    if (!scope || slash != NULL) {
+        check_name(L, q.name);
+    }
+    return q;
+}
+
+static enum job_state check_state(lua_State *L, int index)
+{
+    static const char *const names[] = { "waiting", "failing", "dead", NULL };
+    return (enum job_state)luaL_checkoption(L, index, NULL, names);
+}
+
+/* Pushes the value of the JSON text in the VM's scratch buffer. [-0, +1] */
+static int push_scratch(lua_State *L)
+{
+    const struct buf *text = &vm_of(L)->scratch;
+    if (text->failed) {
+        return vm_rejectf(L, ERR_NOMEM, "out of memory for a list of jobs");
+    }
+    lua_json_decode(L, buf_span(text));
+    return 1;
+}
+
+/* tx:job_add(queue, data, options) is like tx:enqueue, but for any owner. */
+static int tx_job_add(lua_State *L)
+{
+    const struct job_queue q = check_queue(L, false);
+    return enqueue(L, &q);
+}
+
+/* tx:job_queues() lists the queues that have jobs. */
+static int tx_job_queues(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    object_check_tx(L);
+    buf_clear(&p->scratch);
+    jobs_put_queues_json(vm_store(L), p->now_ms, &p->scratch);
+    return push_scratch(L);
+}
+
+/* tx:job(queue, id, with_data) returns a job, or nothing. */
+static int tx_job(lua_State *L)
+{
+    const struct job_queue q = check_queue(L, false);
+    struct job job;
+    if (!jobs_find(vm_store(L), &q, vm_check_span(L, 3, "the job's ID"), &job)) {
+        return 0;
+    }
+    buf_clear(&vm_of(L)->scratch);
+    job_put_json(&job, lua_toboolean(L, 4), &vm_of(L)->scratch);
+    return push_scratch(L);
+}
+
+/* tx:job_list(queue, state, after, limit) lists jobs in the order of their IDs, without their data.
+ * `after` is a job ID or "". */
+static int tx_job_list(lua_State *L)
+{
+    const struct job_queue q = check_queue(L, false);
+    enum job_state state = check_state(L, 3);
+    struct job job = { .id = vm_check_span(L, 4, "after") };
+    lua_Integer limit = vm_check_integer(L, 5, "the limit");
+    struct buf *text = &vm_of(L)->scratch;
+    if (job.id.len > 0 && !job_id_valid(job.id)) {
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is not a job ID", SPAN_ARG(text_beginning(job.id, 80)));
+    }
+    buf_clear(text);
+    buf_put_u8(text, '[');
+    for (; limit > 0 && jobs_next(vm_store(L), &q, state, job.id, &job); limit--) {
+        sandbox_charge(L, INSTRUCTIONS_PER_JOB);
+        job_put_json(&job, false, text);
+    }
+    buf_put_u8(text, ']');
+    return push_scratch(L);
+}
+
+/* tx:job_change(queue, action, ...) changes jobs. "drop" and "retry" take a job ID, or a state and
+ * a number of jobs. "pause" and "resume" take nothing, and accept a scope as the queue. */
+static int tx_job_change(lua_State *L)
+{
+    static const char *const names[] = { "drop", "retry", "pause", "resume", NULL };
+    static const enum job_action actions[] = { JOB_REMOVE, JOB_RETRY, JOB_PAUSE, JOB_RESUME };
+    enum job_action action = actions[luaL_checkoption(L, 3, NULL, names)];
+    bool scope = action == JOB_PAUSE || action == JOB_RESUME;
+    const struct job_queue q = check_queue(L, scope);
+    struct effect f = { .kind = EFFECT_JOB, .code = (int)action, .id2 = q.owner, .id3 = q.name };
+    (void)store_with_jobs(L);
+    if (!scope && lua_isnone(L, 5)) {
+        f.id = vm_check_span(L, 4, "the job's ID");
+    } else if (!scope) {
+        lua_Integer count = vm_check_integer(L, 5, "the number of jobs");
+        luaL_argcheck(L, count >= 0 && count <= JOBS_PER_OWNER_MAX, 5, "out of range");
+        sandbox_charge(L, (uint64_t)count * INSTRUCTIONS_PER_JOB);
+        f.set = (unsigned)check_state(L, 4);
+        f.number = (uint32_t)count;
+    }
+    do_effect(L, &f);
+    return 0;
+}
+
+/* tx:job_fail(queue, id, message, last) records a failed attempt. The job is retried after a
+ * backoff, unless `last` is true. */
+static int tx_job_fail(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    const struct job_queue q = check_queue(L, false);
+    struct effect f = { .kind = EFFECT_JOB, .code = JOB_FAIL, .id2 = q.owner, .id3 = q.name };
+    struct job job;
+    f.id = vm_check_span(L, 3, "the job's ID");
+    f.text = text_beginning(vm_check_span(L, 4, "the message"), JOB_ERROR_BYTES_MAX);
+    if (!lua_toboolean(L, 5) && jobs_find(vm_store(L), &q, f.id, &job)) {
+        f.until_ms = p->now_ms + backoff_ms(job.failures + 1, (uint32_t)random_u64(&p->random));
+    }
+    do_effect(L, &f);
+    return 0;
+}
+
+const luaL_Reg tx_job_methods[] = {
+    { "enqueue", tx_enqueue },       { "job_add", tx_job_add },
+    { "job_queues", tx_job_queues }, { "job", tx_job },
+    { "job_list", tx_job_list },     { "job_change", tx_job_change },
+    { "job_fail", tx_job_fail },     { NULL, NULL },
+};

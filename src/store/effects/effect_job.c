@@ -1,0 +1,229 @@
+/* Implements EFFECT_JOB, which adds, removes, reschedules and pauses jobs (store/jobs.h).
+ *
+ * The effect checks only what the format requires. The leader decides how many jobs an owner may
+ * have, whether a job is a duplicate and when it is retried, so later versions can change that.
+ *
+ * Invariants
+ *   J1 A job is stored in exactly one state, and its queue's counts include it.
+ *   J2 A job has a schedule entry exactly if it is failing.
+ *   J3 A deduplication key refers to a job that is waiting or failing. */
+#include "base/text.h"
+#include "store/effects/effects_impl.h"
+#include "store/records/job_records.h"
+
+/* Values are encoded on the stack. These sizes exceed the largest valid value, so the buffers never
+ * need to grow. */
+#define RECORD_BUFFER_BYTES (JOB_DATA_BYTES_MAX + JOB_KEY_BYTES_MAX + JOB_ERROR_BYTES_MAX + 128)
+#define OWNER_BUFFER_BYTES  ((JOB_QUEUES_MAX + 1) * (JOB_NAME_BYTES_MAX + 64))
+
+/* Sets a key, or deletes it if the value is empty. The old value stays in memory until the commit,
+ * so spans that point into it remain valid during the effect. */
+static int set_entry(struct store *s, struct span key, struct span value, struct error *e)
+{
+    const struct effect f = { .kind = EFFECT_KV_SET, .id = key, .text = value };
+    return do_kv_set(s, &f, e);
+}
+
+/* Adds a job to the counts of its queue if `sign` is 1, or subtracts it if `sign` is -1. */
+static void count_job(struct job_queue *q, const struct job *job, int sign)
+{
+    q->counts[job->state] += (uint64_t)sign;
+    q->bytes += (uint64_t)sign * (job->data.len + job->key.len);
+}
+
+/* Adds the counts in `change` to its queue in the owner's entry, and drops a queue that is empty.
+ */
+static int change_counts(struct store *s, const struct job_queue *change, struct error *e)
+{
+    uint8_t bytes[OWNER_BUFFER_BYTES];
+    struct buf value = { .data = bytes, .cap = sizeof bytes };
+    struct job_key k;
+    struct span key = job_owner_key(&k, change->owner), old = SPAN_EMPTY;
+    struct job_queue q, sum = *change;
+    struct reader r;
+    size_t others = 0;
+    (void)store_kv(s, key, &old);
+    reader_init(&r, old.data, old.len);
+    while (job_queue_read(&r, &q)) {
+        if (span_eq(q.name, change->name)) {
+            for (int state = 0; state < JOB_STATES; state++) {
+                sum.counts[state] += q.counts[state];
+            }
+            sum.bytes += q.bytes;
+        } else if (++others < JOB_QUEUES_MAX) {
+            job_queue_put(&value, &q);
+        } else {
+            return error_set(e, ERR_LIMIT, "'%.*s' cannot have jobs with more than %d names",
+                             SPAN_ARG(change->owner), JOB_QUEUES_MAX);
+        }
+    }
+    if ((sum.counts[JOB_WAITING] | sum.counts[JOB_FAILING] | sum.counts[JOB_DEAD]) != 0) {
+        job_queue_put(&value, &sum);
+    }
+    return set_entry(s, key, buf_span(&value), e);
+}
+
+/* Writes a job's entries, and adds it to `change`. */
+static int link_job(struct store *s, const struct job *job, struct job_queue *change,
+                    struct error *e)
+{
+    uint8_t bytes[RECORD_BUFFER_BYTES];
+    struct buf value = { .data = bytes, .cap = sizeof bytes };
+    struct job_key k;
+    job_record_put(&value, job);
+    count_job(change, job, 1);
+    int rc = set_entry(s, job_record_key(&k, job), buf_span(&value), e);
+    if (rc == 0 && job->state == JOB_FAILING) {
+        rc = set_entry(s, job_schedule_key(&k, job), span_of("1"), e);
+    }
+    if (rc == 0 && job->key.len > 0) {
+        rc = set_entry(s, job_deduplication_key(&k, job), job->id, e);
+    }
+    return rc;
+}
+
+/* Deletes a job's entries, and subtracts it from `change`. */
+static int unlink_job(struct store *s, const struct job *job, struct job_queue *change,
+                      struct error *e)
+{
+    struct job_key k;
+    count_job(change, job, -1);
+    int rc = set_entry(s, job_record_key(&k, job), SPAN_EMPTY, e);
+    if (rc == 0 && job->state == JOB_FAILING) {
+        rc = set_entry(s, job_schedule_key(&k, job), SPAN_EMPTY, e);
+    }
+    if (rc == 0 && job->key.len > 0) {
+        rc = set_entry(s, job_deduplication_key(&k, job), SPAN_EMPTY, e);
+    }
+    return rc;
+}
+
+/* Adds a new job, unless its ID or its deduplication key is in use. */
+static int add_job(struct store *s, const struct effect *f, struct job_queue *change,
+                   struct error *e)
+{
+    const struct job job = { .owner = f->id2,
+                             .name = f->id3,
+                             .id = f->id,
+                             .attempts_max = f->number,
+                             .key = f->request,
+                             .data = f->text };
+    struct job_key k;
+    struct span other;
+    if (job.data.len > JOB_DATA_BYTES_MAX) {
+        return error_set(e, ERR_TOOBIG, "the job's data has %zu bytes as JSON, but the limit is %d",
+                         job.data.len, JOB_DATA_BYTES_MAX);
+    }
+    if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX) {
+        return error_set(e, ERR_BADARG, "the job's ID or key is invalid");
+    }
+    /* An ID names the entry that adds it, so only a job of this entry can have the same ID. */
+    if (job_id_index(job.id) != s->index || store_kv(s, job_record_key(&k, &job), &other) ||
+        (job.key.len > 0 && jobs_key_holder(s, change, job.key).len > 0)) {
+        return error_set(e, ERR_CONFLICT, "the job's ID or key is already in use");
+    }
+    return link_job(s, &job, change, e);
+}
+
+/* Returns the job as it is after a failed attempt. A dead job gives up its deduplication key. */
+static struct job after_failure(const struct store *s, const struct effect *f, struct job job)
+{
+    bool dead = f->until_ms == 0;
+    job.state = dead ? JOB_DEAD : JOB_FAILING;
+    job.due_ms = dead ? s->time_ms : f->until_ms;
+    job.key = dead ? SPAN_EMPTY : job.key;
+    job.error = f->text;
+    job.failures++;
+    return job;
+}
+
+/* Returns the job as it is after a manual retry. A dead job starts again with all its attempts. */
+static struct job after_retry(struct job job)
+{
+    job.failures = job.state == JOB_DEAD ? 0 : job.failures;
+    job.state = JOB_WAITING; /* The time in its ID has passed, so it is due. */
+    job.error = SPAN_EMPTY;
+    return job;
+}
+
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. */
+static int change_job(struct store *s, const struct effect *f, const struct job *job,
+                      struct job_queue *change, struct error *e)
+{
+    if ((f->code == JOB_RETRY && job->state == JOB_WAITING) ||
+        (f->code == JOB_FAIL && job->state == JOB_DEAD)) {
+        return error_set(e, ERR_CONFLICT, "job %.*s is %s", SPAN_ARG(job->id),
+                         job_state_name(job->state));
+    }
+    int rc = unlink_job(s, job, change, e);
+    if (rc != 0 || f->code == JOB_REMOVE) {
+        return rc;
+    }
+    const struct job next = f->code == JOB_FAIL ? after_failure(s, f, *job) : after_retry(*job);
+    return link_job(s, &next, change, e);
+}
+
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to the job or jobs that the effect selects. */
+static int change_jobs(struct store *s, const struct effect *f, struct job_queue *change,
+                       struct error *e)
+{
+    struct job job;
+    if (f->text.len > JOB_ERROR_BYTES_MAX || f->until_ms > JOB_TIME_MS_MAX ||
+        f->set >= JOB_STATES) {
+        return error_set(e, ERR_BADARG, "the job's error, time or state is invalid");
+    }
+    if (f->id.len > 0) {
+        return jobs_find(s, change, f->id, &job)
+                   ? change_job(s, f, &job, change, e)
+                   : error_set(e, ERR_NOTFOUND, "there is no such job");
+    }
+    int rc = 0;
+    job.id = SPAN_EMPTY;
+    for (uint32_t n = 0;
+         rc == 0 && n < f->number && jobs_next(s, change, (enum job_state)f->set, job.id, &job);
+         n++) {
+        rc = change_job(s, f, &job, change, e);
+    }
+    return rc;
+}
+
+static bool take_first_key(void *arg, const struct kv *entry)
+{
+    *(struct span *)arg = entry->key;
+    return false;
+}
+
+/* Deletes every key that starts with `prefix`. */
+static int delete_prefix(struct store *s, struct span prefix, struct error *e)
+{
+    for (;;) {
+        struct span key = SPAN_EMPTY;
+        store_keys(s, prefix, SPAN_EMPTY, take_first_key, &key);
+        int rc = key.len > 0 ? set_entry(s, key, SPAN_EMPTY, e) : 0;
+        if (rc != 0 || key.len == 0) {
+            return rc;
+        }
+    }
+}
+
+int do_job(struct store *s, const struct effect *f, struct error *e)
+{
+    struct job_queue change = { .owner = f->id2, .name = f->id3 };
+    bool all_names = (f->code == JOB_PAUSE || f->code == JOB_RESUME) && change.name.len == 0;
+    if (!(all_names || job_name_valid(change.name)) ||
+        !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
+        return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
+    }
+    struct job_key k;
+    int rc;
+    switch (f->code) {
+    case JOB_ADD: rc = add_job(s, f, &change, e); break;
+    case JOB_REMOVE:
+    case JOB_RETRY:
+    case JOB_FAIL: rc = change_jobs(s, f, &change, e); break;
+    case JOB_PAUSE: return set_entry(s, job_pause_key(&k, f->id2, f->id3), span_of("1"), e);
+    case JOB_RESUME: return delete_prefix(s, job_pause_key(&k, f->id2, f->id3), e);
+    default: return error_set(e, ERR_BADARG, "unknown action %d for a job", f->code);
+    }
+    return rc != 0 ? rc : change_counts(s, &change, e);
+}

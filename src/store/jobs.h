@@ -1,0 +1,125 @@
+/* Jobs are pieces of work that a transaction leaves for the leader to run after the commit.
+ *
+ * A job belongs to a queue, which is identified by an owner (a plugin's name or JOB_OWNER_POLICY)
+ * and a job name. Jobs are stored in the key-value data, so they share its undo, snapshots and
+ * digest. Only EFFECT_JOB writes them. No function here takes time proportional to the number of
+ * jobs. Returned spans are valid until the next write to the store. */
+#ifndef USHER_STORE_JOBS_H
+#define USHER_STORE_JOBS_H
+
+#include "store/store.h"
+
+/* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
+/* The sizes of a job's parts, and the number of job names that one owner can use at a time. They
+ * are part of the stored format: a job must fit in one key-value entry. */
+#define JOB_NAME_BYTES_MAX         64
+#define JOB_KEY_BYTES_MAX          256
+#define JOB_DATA_BYTES_MAX         (32 * 1024)
+#define JOB_ERROR_BYTES_MAX        400
+#define JOB_QUEUES_MAX             64
+/* These stop a plugin that floods its queues before the nodes run out of memory. A job takes about
+ * 130 bytes plus its data. */
+#define JOBS_PER_OWNER_MAX         2000000
+#define JOBS_BYTES_PER_OWNER_MAX   (256 * 1024 * 1024)
+#define JOBS_PER_TRANSACTION_MAX   1000
+/* The default and the largest number of attempts. With the backoff, the default lasts a day. */
+#define JOB_ATTEMPTS               150
+#define JOB_ATTEMPTS_MAX           1000000
+/* A queue is reported as late if a job has been due for this long. */
+#define JOB_LATE_MS                (5 * 60000)
+/* The most jobs that run at once, in total, per owner and per queue. The total leaves some of
+ * OUTGOING_CALLS_MAX to routes and scripts. An owner without a running job can always start one. */
+#define JOBS_RUNNING_MAX           24
+#define JOBS_RUNNING_PER_OWNER_MAX 12
+#define JOBS_RUNNING_PER_QUEUE_MAX 8
+/* The time limit of one attempt, which is enough for three requests that time out. */
+#define JOB_TIMEOUT_MS             60000
+/* The most attempts whose outcome is not yet committed. A new leader repeats at most these. */
+#define JOBS_UNRECORDED_MAX        256
+
+#define JOB_OWNER_POLICY "policy"
+#define JOB_ID_BYTES     26
+/* The latest time at which a job can be due: the end of the year 9999. */
+#define JOB_TIME_MS_MAX  253402300799999ull
+
+/* These numbers are stored, so they must never change. */
+enum job_state {
+    JOB_WAITING, /* The job is new or was retried by an operator. It may be running. */
+    JOB_FAILING, /* An attempt has failed, and another one is scheduled. */
+    JOB_DEAD,    /* The job is not attempted again unless an operator retries it. */
+    JOB_STATES
+};
+
+/* What an EFFECT_JOB does, as its `code`. `id2` is the owner, `id3` the name and `id` the job's ID.
+ * These numbers are stored, so they must never change. */
+enum job_action {
+    /* Adds a job with the data `text` and the deduplication key `request`. `number` is the most
+     * attempts, or 0 for the default. */
+    JOB_ADD,
+    /* These two remove a job, or make a failing or dead job wait again. Without an ID, they apply
+     * to the first `number` jobs in the state `set`. */
+    JOB_REMOVE,
+    JOB_RETRY,
+    /* Records the error `text`. The next attempt is at `until_ms`. If that is 0, the job is dead.
+     */
+    JOB_FAIL,
+    /* These two apply to one queue, to all queues of an owner if the name is empty, or to all
+     * queues if the owner is empty too. Resuming also ends the pauses of narrower scopes. */
+    JOB_PAUSE,
+    JOB_RESUME,
+};
+
+struct job_queue {
+    struct span owner, name;
+    uint64_t counts[JOB_STATES];
+    uint64_t bytes; /* The size of its jobs' data and keys. */
+};
+
+struct job {
+    struct span owner, name, id;
+    enum job_state state;
+    uint64_t due_ms; /* The time of the next attempt. For a dead job, the time of its last one. */
+    uint32_t failures, attempts_max;
+    struct span key, error, data /* JSON text */;
+};
+
+const char *job_state_name(enum job_state state);
+/* Returns whether `text` can be a job's name or owner: ASCII letters, digits, `_`, `-` and `.`. */
+bool job_name_valid(struct span text);
+
+/* Writes a job ID, without a NUL. It has the format of a ULID, and sorts by its three parts: when
+ * the job is first due, the log index of the entry that adds it, and a number that is unique within
+ * that entry. A restored cluster never reuses a log index, so it never reuses an ID. */
+void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES]);
+bool job_id_valid(struct span id);
+uint64_t job_id_index(struct span id); /* The ID must be valid. */
+
+/* Calls cb for each queue that has jobs, until cb returns false. An empty `owner` means all owners.
+ * The queues of one owner are adjacent. */
+void jobs_each_queue(const struct store *s, struct span owner,
+                     bool (*cb)(void *arg, const struct job_queue *q), void *arg);
+bool jobs_exist(const struct store *s);
+bool jobs_paused(const struct store *s, const struct job_queue *q);
+
+/* The following functions use only the owner and the name of `q`. */
+
+bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out);
+/* Returns the ID of the waiting or failing job with this deduplication key, or an empty span. */
+struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key);
+/* Reads the first job in `state` whose ID sorts after `after`, which may be empty. Returns false if
+ * there is none. */
+bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
+               struct span after, struct job *out);
+/* Like jobs_next(), but in the order in which jobs are due. `after` is NULL or the previous job,
+ * and may be the same as `out`. `state` must not be JOB_DEAD. */
+bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
+                   const struct job *after, struct job *out);
+/* Returns when the queue's earliest job is due, or 0 if it has only dead jobs. */
+uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q);
+
+/* Appends a job as a JSON object of the response type Job. */
+void job_put_json(const struct job *job, bool with_data, struct buf *out);
+/* Appends all queues as a JSON list of the response type JobQueue. */
+void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out);
+
+#endif

@@ -1,0 +1,424 @@
+/* Encodes jobs as key-value entries, and reads them back.
+ *
+ * A job's key ends with its ID, which starts with the time at which it is first due. The waiting
+ * jobs of a queue are therefore sorted by due time without an index, and adding one usually appends
+ * to that range. Only failing jobs need a second entry for the time of their next attempt.
+ *
+ * A policy can write any key, so a malformed entry is skipped instead of being asserted on. */
+#include "store/records/job_records.h"
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "store/records/records.h"
+
+#define OWNER_PREFIX "\1jobs/"
+#define JOB_PREFIX   "\1job/"
+#define PAUSE_PREFIX "\1job-pause/"
+#define TIME_DIGITS  10
+
+/* The ranges of a queue's keys. The first three are the job states. */
+enum { RANGE_SCHEDULE = JOB_STATES, RANGE_DEDUPLICATION };
+static const char range_letters[] = "wfdtk";
+
+/* ---- Names and IDs ---- */
+
+static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"; /* Crockford's base 32. */
+
+/* The value of each digit plus 1, or 0 for a character that is not a digit. */
+static const uint8_t digit_values[256] = {
+    ['0'] = 1,  2,  3,  4,  5,  6,          7,  8,          9,  10,         ['A'] = 11,
+    12,         13, 14, 15, 16, 17,         18, ['J'] = 19, 20, ['M'] = 21, 22,
+    ['P'] = 23, 24, 25, 26, 27, ['V'] = 28, 29, 30,         31, 32,
+};
+
+static void put_digits(char *out, size_t count, uint64_t value)
+{
+    for (; count > 0; value >>= 5) {
+        out[--count] = digits[value & 31];
+    }
+}
+
+static uint64_t read_digits(const char *text, size_t count)
+{
+    uint64_t value = 0;
+    for (size_t i = 0; i < count; i++) {
+        value = value << 5 | (uint64_t)(digit_values[(uint8_t)text[i]] - 1);
+    }
+    return value;
+}
+
+void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
+{
+    /* The index has 48 bits, so its ten digits have room for the sequence's two highest bits. */
+    put_digits(out, TIME_DIGITS, due_ms);
+    put_digits(out + TIME_DIGITS, 10, index << 2 | sequence >> 30);
+    put_digits(out + TIME_DIGITS + 10, 6, sequence);
+}
+
+bool job_id_valid(struct span id)
+{
+    bool valid = id.len == JOB_ID_BYTES;
+    for (size_t i = 0; valid && i < id.len; i++) {
+        valid = digit_values[(uint8_t)id.data[i]] != 0;
+    }
+    return valid;
+}
+
+uint64_t job_id_index(struct span id) { return read_digits(id.data + TIME_DIGITS, 10) >> 2; }
+
+bool job_name_valid(struct span text)
+{
+    bool valid = text.len > 0 && text.len <= JOB_NAME_BYTES_MAX;
+    for (size_t i = 0; valid && i < text.len; i++) {
+        char c = text.data[i];
+        valid = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                c == '_' || c == '-' || c == '.';
+    }
+    return valid;
+}
+
+const char *job_state_name(enum job_state state)
+{
+    static const char *const names[] = { "waiting", "failing", "dead" };
+    return names[state];
+}
+
+/* ---- Keys ---- */
+
+/* Appends text to a key, and returns the whole key. */
+static struct span append(struct job_key *k, struct span text)
+{
+    ASSERT(k->len + text.len <= sizeof k->text);
+    if (text.len > 0) {
+        memcpy(k->text + k->len, text.data, text.len);
+        k->len += text.len;
+    }
+    return (struct span){ k->text, k->len };
+}
+
+/* Starts a key with a prefix, followed by "OWNER/" and "NAME/" unless they are empty. */
+static struct span begin_key(struct job_key *k, const char *prefix, struct span owner,
+                             struct span name)
+{
+    k->len = 0;
+    (void)append(k, (struct span){ prefix, strlen(prefix) });
+    (void)append(k, owner);
+    (void)append(k, (struct span){ "/", owner.len > 0 });
+    (void)append(k, name);
+    return append(k, (struct span){ "/", name.len > 0 });
+}
+
+/* Starts a key with the prefix that all keys in one range of a queue share. */
+static struct span begin_range(struct job_key *k, struct span owner, struct span name, int range)
+{
+    (void)begin_key(k, JOB_PREFIX, owner, name);
+    return append(k, (struct span){ &range_letters[range], 1 });
+}
+
+struct span job_record_key(struct job_key *k, const struct job *job)
+{
+    (void)begin_range(k, job->owner, job->name, (int)job->state);
+    return append(k, job->id);
+}
+
+struct span job_schedule_key(struct job_key *k, const struct job *job)
+{
+    char time[TIME_DIGITS];
+    put_digits(time, sizeof time, job->due_ms);
+    (void)begin_range(k, job->owner, job->name, RANGE_SCHEDULE);
+    (void)append(k, span_make(time, sizeof time));
+    return append(k, job->id);
+}
+
+struct span job_deduplication_key(struct job_key *k, const struct job *job)
+{
+    (void)begin_range(k, job->owner, job->name, RANGE_DEDUPLICATION);
+    return append(k, job->key);
+}
+
+struct span job_owner_key(struct job_key *k, struct span owner)
+{
+    return begin_key(k, OWNER_PREFIX, owner, SPAN_EMPTY);
+}
+
+struct span job_pause_key(struct job_key *k, struct span owner, struct span name)
+{
+    return begin_key(k, PAUSE_PREFIX, owner, name);
+}
+
+/* ---- Values ---- */
+
+void job_record_put(struct buf *out, const struct job *job)
+{
+    buf_put_varint(out, job->failures);
+    buf_put_varint(out, job->attempts_max);
+    buf_put_varint(out, job->state == JOB_WAITING ? 0 : job->due_ms);
+    buf_put_span(out, job->key);
+    buf_put_span(out, job->error);
+    buf_put_span(out, job->data);
+}
+
+/* Decodes a job's entry. Returns false if it is malformed. */
+static bool read_job(const struct job_queue *q, enum job_state state, const struct kv *entry,
+                     struct job *out)
+{
+    struct reader r;
+    reader_init(&r, entry->value.data, entry->value.len);
+    *out = (struct job){ .owner = q->owner, .name = q->name, .state = state };
+    out->id = span_make(entry->key.data + entry->key.len - JOB_ID_BYTES, JOB_ID_BYTES);
+    out->failures = (uint32_t)reader_varint(&r);
+    out->attempts_max = (uint32_t)reader_varint(&r);
+    out->due_ms = reader_varint(&r);
+    out->key = reader_bytes(&r);
+    out->error = reader_bytes(&r);
+    out->data = reader_bytes(&r);
+    if (r.failed || !job_id_valid(out->id)) {
+        return false;
+    }
+    if (state == JOB_WAITING) {
+        out->due_ms = read_digits(out->id.data, TIME_DIGITS);
+    }
+    return out->key.len <= JOB_KEY_BYTES_MAX && out->error.len <= JOB_ERROR_BYTES_MAX &&
+           out->data.len <= JOB_DATA_BYTES_MAX;
+}
+
+void job_queue_put(struct buf *out, const struct job_queue *q)
+{
+    buf_put_span(out, q->name);
+    for (int state = 0; state < JOB_STATES; state++) {
+        buf_put_varint(out, q->counts[state]);
+    }
+    buf_put_varint(out, q->bytes);
+}
+
+bool job_queue_read(struct reader *r, struct job_queue *q)
+{
+    if (reader_left(r) == 0) {
+        return false;
+    }
+    q->name = reader_bytes(r);
+    for (int state = 0; state < JOB_STATES; state++) {
+        q->counts[state] = reader_varint(r);
+    }
+    q->bytes = reader_varint(r);
+    return !r->failed && job_name_valid(q->name);
+}
+
+/* ---- Reading ---- */
+
+/* Reads the first entry that starts with `prefix` and sorts after `after`. */
+static bool entry_after(const struct store *s, struct span prefix, struct span after,
+                        struct kv *out)
+{
+    const struct kv_node *n = (const struct kv_node *)(const void *)tree_after(s->kv, after, false);
+    if (n == NULL || n->node.key.len < prefix.len ||
+        memcmp(n->node.key.data, prefix.data, prefix.len) != 0) {
+        return false;
+    }
+    *out = (struct kv){ n->node.key, { n->text + n->node.key.len, n->value_len } };
+    return true;
+}
+
+/* Calls cb for each queue in an owner's value. Returns false if cb does. */
+static bool each_queue_of(struct span owner, struct span value,
+                          bool (*cb)(void *arg, const struct job_queue *q), void *arg)
+{
+    struct job_queue q = { .owner = owner };
+    struct reader r;
+    bool more = true;
+    reader_init(&r, value.data, value.len);
+    while (more && job_queue_read(&r, &q)) {
+        more = cb(arg, &q);
+    }
+    return more;
+}
+
+void jobs_each_queue(const struct store *s, struct span owner,
+                     bool (*cb)(void *arg, const struct job_queue *q), void *arg)
+{
+    const struct span prefix = span_of(OWNER_PREFIX);
+    struct kv entry = { .key = prefix };
+    if (owner.len > 0) {
+        struct job_key k;
+        if (store_kv(s, job_owner_key(&k, owner), &entry.value)) {
+            (void)each_queue_of(owner, entry.value, cb, arg);
+        }
+        return;
+    }
+    while (entry_after(s, prefix, entry.key, &entry)) {
+        owner = span_make(entry.key.data + prefix.len, entry.key.len - prefix.len - 1);
+        if (job_name_valid(owner) && !each_queue_of(owner, entry.value, cb, arg)) {
+            return;
+        }
+    }
+}
+
+bool jobs_exist(const struct store *s)
+{
+    struct kv entry;
+    return entry_after(s, span_of(OWNER_PREFIX), span_of(OWNER_PREFIX), &entry);
+}
+
+bool jobs_paused(const struct store *s, const struct job_queue *q)
+{
+    struct job_key k;
+    struct span value;
+    return store_kv(s, job_pause_key(&k, SPAN_EMPTY, SPAN_EMPTY), &value) ||
+           store_kv(s, job_pause_key(&k, q->owner, SPAN_EMPTY), &value) ||
+           store_kv(s, job_pause_key(&k, q->owner, q->name), &value);
+}
+
+/* Reads the job with this ID if it is in `state`. */
+static bool find_in_state(const struct store *s, const struct job_queue *q, enum job_state state,
+                          struct span id, struct job *out)
+{
+    struct job_key k;
+    (void)begin_range(&k, q->owner, q->name, (int)state);
+    const struct kv_node *n =
+        (const struct kv_node *)(const void *)tree_find(s->kv, append(&k, id));
+    if (n == NULL) {
+        return false;
+    }
+    const struct kv entry = { n->node.key, { n->text + n->node.key.len, n->value_len } };
+    return read_job(q, state, &entry, out);
+}
+
+bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out)
+{
+    return job_id_valid(id) &&
+           (find_in_state(s, q, JOB_WAITING, id, out) ||
+            find_in_state(s, q, JOB_FAILING, id, out) || find_in_state(s, q, JOB_DEAD, id, out));
+}
+
+struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key)
+{
+    const struct job job = { .owner = q->owner, .name = q->name, .key = key };
+    struct job_key k;
+    struct span id;
+    return store_kv(s, job_deduplication_key(&k, &job), &id) ? id : SPAN_EMPTY;
+}
+
+bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
+               struct span after, struct job *out)
+{
+    struct job_key k;
+    const struct span prefix = begin_range(&k, q->owner, q->name, (int)state);
+    struct kv entry = { .key = append(&k, after) };
+    while (entry_after(s, prefix, entry.key, &entry)) {
+        if (entry.key.len == prefix.len + JOB_ID_BYTES && read_job(q, state, &entry, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
+                   const struct job *after, struct job *out)
+{
+    if (state == JOB_WAITING) {
+        return jobs_next(s, q, state, after != NULL ? after->id : SPAN_EMPTY, out);
+    }
+    struct job_key range, previous;
+    const struct span prefix = begin_range(&range, q->owner, q->name, RANGE_SCHEDULE);
+    struct kv entry = { .key = after != NULL ? job_schedule_key(&previous, after) : prefix };
+    const size_t id_at = prefix.len + TIME_DIGITS;
+    while (entry_after(s, prefix, entry.key, &entry)) {
+        if (entry.key.len == id_at + JOB_ID_BYTES &&
+            find_in_state(s, q, state, span_make(entry.key.data + id_at, JOB_ID_BYTES), out) &&
+            out->due_ms == read_digits(entry.key.data + prefix.len, TIME_DIGITS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q)
+{
+    struct job job;
+    uint64_t first = jobs_next_due(s, q, JOB_WAITING, NULL, &job) ? job.due_ms : 0;
+    if (jobs_next_due(s, q, JOB_FAILING, NULL, &job) && (first == 0 || job.due_ms < first)) {
+        first = job.due_ms;
+    }
+    return first;
+}
+
+/* ---- JSON ---- */
+
+/* Opens an object with its member "queue". Valid names need no escaping. */
+static void begin_object(struct buf *out, struct span owner, struct span name)
+{
+    json_put_comma(out);
+    buf_printf(out, "{\"queue\":\"%.*s/%.*s\"", SPAN_ARG(owner), SPAN_ARG(name));
+}
+
+void job_put_json(const struct job *job, bool with_data, struct buf *out)
+{
+    bool dead = job->state == JOB_DEAD;
+    begin_object(out, job->owner, job->name);
+    json_field_string(out, "id", job->id);
+    json_field_string(out, "name", job->name);
+    json_field_string(out, "state", span_of(job_state_name(job->state)));
+    json_field_int(out, dead ? "failed_at" : "due_at", (int64_t)job->due_ms);
+    json_field_int(out, "failures", job->failures);
+    json_field_int(out, "attempts", job->attempts_max != 0 ? job->attempts_max : JOB_ATTEMPTS);
+    if (job->error.len > 0) {
+        json_field_string(out, "error", job->error);
+    }
+    if (with_data && job->key.len > 0) {
+        json_field_string(out, "key", job->key);
+    }
+    if (with_data && job->data.len > 0) {
+        json_put_key(out, "data");
+        buf_put(out, job->data.data, job->data.len);
+    }
+    buf_put_u8(out, '}');
+}
+
+struct queue_listing {
+    const struct store *store;
+    uint64_t now_ms;
+    struct buf *out;
+};
+
+/* Returns the one word that best tells an operator how the queue is doing. */
+static const char *queue_state(const struct queue_listing *l, const struct job_queue *q,
+                               uint64_t due_ms)
+{
+    if (jobs_paused(l->store, q)) {
+        return "paused";
+    }
+    if (due_ms != 0 && due_ms + JOB_LATE_MS < l->now_ms) {
+        return "late";
+    }
+    return q->counts[JOB_FAILING] + q->counts[JOB_DEAD] > 0 ? "failing" : "ok";
+}
+
+static bool put_queue_json(void *arg, const struct job_queue *q)
+{
+    const struct queue_listing *l = arg;
+    uint64_t due_ms = jobs_first_due_ms(l->store, q);
+    struct job failed;
+    begin_object(l->out, q->owner, q->name);
+    json_field_string(l->out, "state", span_of(queue_state(l, q, due_ms)));
+    for (int state = 0; state < JOB_STATES; state++) {
+        json_field_int(l->out, job_state_name((enum job_state)state), (int64_t)q->counts[state]);
+    }
+    json_field_int(l->out, "bytes", (int64_t)q->bytes);
+    if (due_ms != 0) {
+        json_field_int(l->out, "due_at", (int64_t)due_ms);
+    }
+    if (jobs_next_due(l->store, q, JOB_FAILING, NULL, &failed) ||
+        jobs_next(l->store, q, JOB_DEAD, SPAN_EMPTY, &failed)) {
+        json_field_string(l->out, "error", failed.error);
+    }
+    buf_put_u8(l->out, '}');
+    return true;
+}
+
+void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out)
+{
+    struct queue_listing l = { s, now_ms, out };
+    buf_put_u8(out, '[');
+    jobs_each_queue(s, SPAN_EMPTY, put_queue_json, &l);
+    buf_put_u8(out, ']');
+}

@@ -1,0 +1,28 @@
+/* The keys and values under which jobs are stored (docs/internals/storage-formats.md). Private to
+ * src/store. All names, IDs and deduplication keys must have been validated. */
+#ifndef USHER_STORE_JOB_RECORDS_H
+#define USHER_STORE_JOB_RECORDS_H
+
+#include "base/limits.h"
+#include "store/jobs.h"
+
+struct job_key {
+    size_t len;
+    char text[KV_KEY_BYTES_MAX];
+};
+
+/* These functions build a key in `k` and return it. */
+struct span job_record_key(struct job_key *k, const struct job *job);
+struct span job_schedule_key(struct job_key *k, const struct job *job); /* For a failing job. */
+struct span job_deduplication_key(struct job_key *k, const struct job *job);
+struct span job_owner_key(struct job_key *k, struct span owner);
+/* The key of a wider scope is a prefix of the keys of its narrower scopes. */
+struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
+
+void job_record_put(struct buf *out, const struct job *job);
+/* An owner's value is a sequence of queues. job_queue_read() returns false at its end, and does not
+ * set the owner. */
+void job_queue_put(struct buf *out, const struct job_queue *q);
+bool job_queue_read(struct reader *r, struct job_queue *q);
+
+#endif
