@@ -11,14 +11,15 @@ local function layout(names, key)
 end
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
+local LATER_ORDER_NAMES = " contact answers ticket_answers"
 local EVENT_NAMES = "event status chart area_counts attributes currency ruleset counts starts_at time_zone"
     .. " utc_offset_ms"
 local CHART_NAMES = "chart seats areas categories rows"
 local WAIT_NAMES = "event customer count place since category tickets"
 local ADMISSION_NAMES = "order event customer seats admitted places"
 
-local ORDERS, EVENTS = layout(ORDER_NAMES), layout(EVENT_NAMES, "counts")
-local ORDER = layout(ORDER_NAMES .. " index already")
+local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")
+local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES)
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
 local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
 local LOG = layout "index term time user what kind request effects"
@@ -33,7 +34,7 @@ local LAYOUTS = {
     ["add-chart"] = { layout(CHART_NAMES .. " index notes plan") },
     waits = { layout(WAIT_NAMES) },
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
-        .. " booked_at refunds", "customer") },
+        .. " booked_at refunds" .. LATER_ORDER_NAMES, "customer") },
     unwait = { layout(WAIT_NAMES .. " waiting already index") },
     admissions = { layout(ADMISSION_NAMES) },
     admit = { layout(ADMISSION_NAMES .. " index") },

@@ -1,12 +1,9 @@
 --- Tracks check-ins, so that each ticket is admitted only once, at any door and through any node.
 ---
---- Check-ins are stored in the order's note, next to its codes (order_notes.c). They are therefore deleted with the
---- order and copied by a split. A check-in follows its ticket: if A1 was admitted and then moves to B1, B1 counts as
---- admitted. Check-ins for places that the order no longer has are ignored. The stored form is:
----   admitted = { ["EVENT:A1"] = { at = ms, door = "north" }, ["EVENT:FLOOR=child"] = { at = ms, count = 2 } }
+--- Check-ins are stored in the order's field `check_ins`, with one row for each key (see M.key). A split copies them. A
+--- check-in follows its ticket: if A1 was admitted and then moves to B1, B1 counts as admitted. Check-ins for places
+--- that the order no longer has are ignored.
 local M = {}
-
-local function note_key(order) return "\1order:" .. order.id end
 
 --- Returns the key under which a place's check-in is stored. An area has one key for each ticket type.
 ---@param place table A Place, or a table in the form that tx:reseat accepts.
@@ -20,8 +17,8 @@ end
 ---@param order Order
 ---@return table<string, table>
 function M.read(tx, order)
-    local note = tx:get(note_key(order))
-    local kept, out = note and note.admitted or {}, {}
+    local kept, out = {}, {}
+    for _, row in ipairs(tx:order_field(order, "check_ins")) do kept[row.place] = row end
     if not next(kept) then return out end
     for _, place in ipairs(order.seats) do
         local one = kept[M.key(place)]
@@ -35,13 +32,16 @@ end
 --- Stores the order's check-ins, omitting those with a count of 0.
 ---@param admitted table<string, table>
 function M.write(tx, order, admitted)
-    local note = tx:get(note_key(order)) or {}
+    local rows = {}
     for key, one in pairs(admitted) do
-        if one.count < 1 then admitted[key] = nil end
+        if one.count < 1 then
+            admitted[key] = nil
+        else
+            rows[#rows + 1] = { place = key, at = one.at, door = one.door, count = one.count }
+        end
     end
-    if not next(admitted) and not note.admitted then return end
-    note.admitted = next(admitted) and admitted or nil
-    tx:set(note_key(order), next(note) and note or nil)
+    table.sort(rows, function(a, b) return a.place < b.place end)
+    tx:set_order_field(order, "check_ins", rows)
 end
 
 -- Divides a check-in when `leaving` of its `places` places leave the order. Places that were not admitted leave first.

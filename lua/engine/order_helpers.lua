@@ -108,7 +108,7 @@ end
 
 local function spec_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type,
-        count = count or place.count }
+        count = count or place.count, data = place.data }
 end
 
 --- Returns the order's places without those in `given`. Rejects the request if the order lacks one of them.

@@ -148,7 +148,8 @@ function Seat:next(step, across) end
 ---@field type string|nil The ticket type, such as `child` in `A1=child`.
 ---@field count integer The number of places. It is 1 for a seat.
 ---@field price integer In an order, the total price of all `count` places.
----@field data any In a request, the value of `data` in `{"seat":"A1","data":{}}`. Orders do not store it.
+---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
+---@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use `order.ticket_answers`.
 
 --- One line of an order's bill. Tickets come first, then charges. The totals of all lines add up to the order's price.
 ---@class OrderLine
@@ -177,9 +178,20 @@ function Seat:next(step, across) end
 ---@field price integer The total price.
 ---@field currency string|nil The currency of the order's event, if it has one.
 ---@field metadata string|nil The client's metadata, as JSON text.
+---@field contact Contact|nil The buyer's contact details.
+---@field answers table|nil The buyer's answers to questions about the whole order.
+---@field ticket_answers (table|false)[]|nil The answers for each ticket, in the order of `seats`, or false for a ticket
+--- without any. Three standing places are three tickets.
 ---@field policy integer The version of the policy that last evaluated the order.
 ---@field index integer The log index of the order's last change.
 ---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
+
+--- A buyer's contact details. Each text has at most 254 bytes.
+---@class Contact
+---@field name? string The buyer's name.
+---@field email? string The email address.
+---@field phone? string The phone number.
+---@field language? string A language tag, such as `en` or `pt-BR`.
 
 --- A refund for all or part of a booking.
 ---@class Refund
@@ -411,6 +423,35 @@ function Tx:split(order, seats, options) end
 ---@return Order order The order after the change.
 function Tx:amend(order, changes) end
 
+--- Replaces an order's contact details. `give` and `forget` erase them. It fails with `CONFLICT` while a node runs a
+--- version before 0.3.0.
+---@param order Order The order.
+---@param contact Contact|nil The details, or nil to erase them.
+---@return Order order The order after the change.
+function Tx:set_contact(order, contact) end
+
+--- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. `give`
+--- and `forget` erase all answers. It fails with `CONFLICT` while a node runs a version before 0.3.0.
+---@param order Order The order.
+---@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases them.
+---@param ticket_answers? (table|false)[] The answers for each ticket, as in `order.ticket_answers`, with the same limit.
+--- Nil keeps them, and `{}` erases them.
+---@return Order order The order after the change.
+function Tx:set_answers(order, answers, ticket_answers) end
+
+--- Returns a field of an order's record, for the built-in commands.
+---@param order Order The order.
+---@param name string The field's name, such as `check_ins`.
+---@return any value The field's rows.
+function Tx:order_field(order, name) end
+
+--- Replaces a field of an order's record, for the built-in commands.
+---@param order Order The order.
+---@param name string The field's name.
+---@param value any The field's rows, or nil to delete it.
+---@return Order order The order after the change.
+function Tx:set_order_field(order, name, value) end
+
 --- Withdraws seats from sale.
 ---@param seats SeatLike[] The seats to block.
 ---@param reason? string The reason, which is stored with each seat.
@@ -422,7 +463,7 @@ function Tx:unblock(seats) end
 
 --- Finds the best adjacent free seats that every rule allows and that have a price. It does not reserve them.
 ---@param t BestOptions The event, the party size and further options.
----@return Seat[]|nil seats The seats, or nil if none were found.
+---@return (Seat|Place)[]|nil seats The seats, or nil if none were found. A seat with a ticket type is a `Place`.
 ---@return string? reason If none were found, a message that explains why.
 ---@return BestFailure? why If rules rejected the blocks that were tried, which rule it was.
 function Tx:best(t) end

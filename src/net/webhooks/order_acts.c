@@ -1,17 +1,21 @@
-/* A policy amends an order's metadata and price after the effect that created or changed the order.
- * Such an amendment is merged into that change. An amendment without an earlier effect on the order
- * is a change of its own. */
+/* A policy amends an order's metadata, price and fields after the effect that created or changed
+ * the order. Such an amendment is merged into that change. An amendment without an earlier effect
+ * on the order is a change of its own. */
 #include "net/webhooks/order_acts.h"
 
 #include <string.h>
 
+#include "store/order_fields.h"
+
 /* Encoded as a u32 transaction, a u8 effect and the order's ID. An amendment continues with the
  * metadata and the price, each preceded by a flag, and a flag for whether it belongs to an earlier
- * act. */
+ * act. A change of fields continues with its patch and the booking time, and never causes a
+ * message of its own. */
 struct order_act {
     uint32_t transaction;
     uint8_t effect; /* enum effect_kind, or ACT_STEP */
-    struct span order, metadata;
+    struct span order, metadata, patch;
+    uint64_t booked_ms;
     int64_t price;
     bool has_metadata, has_price, belongs;
 };
@@ -31,6 +35,9 @@ static bool next_act(struct reader *r, struct order_act *out)
         out->has_price = reader_u8(r) != 0;
         out->price = reader_svarint(r);
         out->belongs = reader_u8(r) != 0;
+    } else if (out->effect == EFFECT_ORDER_FIELDS) {
+        out->patch = reader_bytes(r);
+        out->booked_ms = reader_varint(r);
     }
     return true;
 }
@@ -57,7 +64,7 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     bool belongs = false;
     reader_init(&r, a->list.data + a->begin, a->list.len - a->begin);
     while (!belongs && next_act(&r, &before)) {
-        belongs = span_eq(before.order, f->id);
+        belongs = before.effect != EFFECT_ORDER_FIELDS && span_eq(before.order, f->id);
     }
     put_act(a, EFFECT_AMEND, f->id);
     buf_put_u8(&a->list, (f->set & SET_METADATA) != 0);
@@ -71,6 +78,11 @@ void acts_put(struct order_acts *a, const struct effect *f)
 {
     switch (f->kind) {
     case EFFECT_AMEND: put_amendment(a, f); break;
+    case EFFECT_ORDER_FIELDS:
+        put_act(a, f->kind, f->id);
+        buf_put_span(&a->list, f->fields);
+        buf_put_varint(&a->list, f->time_ms);
+        break;
     case EFFECT_TAKE:
     case EFFECT_CONFIRM:
     case EFFECT_FINISH:
@@ -93,21 +105,26 @@ void acts_put(struct order_acts *a, const struct effect *f)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static const struct order *copy_order(struct order_acts *a, const struct order *o,
-                                      struct span metadata, int64_t price)
+/* Returns a copy of the order with one amendment or change of fields applied. */
+static const struct order *apply_act(struct order_acts *a, const struct order *o,
+                                     const struct order_act *act)
 {
-    struct buf *b = &a->amended;
+    struct buf *b = &a->amended[(const void *)o == a->amended[0].data];
+    struct span metadata = act->has_metadata ? act->metadata : order_metadata(o);
     buf_clear(b);
     buf_put(b, o, sizeof *o + o->places_count * sizeof o->places[0]);
     buf_put(b, order_id(o).data, order_id(o).len);
     buf_put(b, metadata.data, metadata.len);
-    buf_put(b, order_fields(o).data, order_fields(o).len);
+    size_t fields_start = b->len;
+    order_fields_merge(b, order_fields(o), act->patch);
     if (b->failed) {
         return o;
     }
     struct order *copy = (struct order *)(void *)b->data; /* malloc aligns the buffer */
-    copy->price = price;
+    copy->price = act->has_price ? act->price : o->price;
+    copy->booked_ms = act->booked_ms != 0 ? act->booked_ms : o->booked_ms;
     copy->metadata_len = (uint32_t)metadata.len;
+    copy->fields_len = (uint32_t)(b->len - fields_start);
     return copy;
 }
 
@@ -117,21 +134,16 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
                                  uint32_t transaction)
 {
     struct order_act next;
-    struct span metadata = order_metadata(o);
-    int64_t price = o->price;
-    bool amended = false;
     while (next_act(&r, &next) && next.transaction == transaction) {
         if (!span_eq(next.order, order_id(o))) {
             continue;
         }
-        if (next.effect != EFFECT_AMEND) {
+        if (next.effect != EFFECT_AMEND && next.effect != EFFECT_ORDER_FIELDS) {
             break;
         }
-        metadata = next.has_metadata ? next.metadata : metadata;
-        price = next.has_price ? next.price : price;
-        amended = true;
+        o = apply_act(a, o, &next);
     }
-    return amended ? copy_order(a, o, metadata, price) : o;
+    return o;
 }
 
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
@@ -141,7 +153,8 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
         bool moves = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
-        if ((moves || same_seats) && span_eq(act.order, order_id(*o))) {
+        if (act.effect != EFFECT_ORDER_FIELDS && (moves || same_seats) &&
+            span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
             *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
             return act.belongs ? ACT_STEP : act.effect;
@@ -152,8 +165,9 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
 
 bool acts_free(struct order_acts *a)
 {
-    bool whole = !a->list.failed && !a->amended.failed;
+    bool whole = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;
     buf_free(&a->list);
-    buf_free(&a->amended);
+    buf_free(&a->amended[0]);
+    buf_free(&a->amended[1]);
     return whole;
 }

@@ -8,8 +8,8 @@
 #include "store/store.h"
 
 struct order_acts {
-    struct buf list;    /* the encoded acts; see order_acts.c */
-    struct buf amended; /* a copy of a struct order with its trailing data */
+    struct buf list;       /* the encoded acts; see order_acts.c */
+    struct buf amended[2]; /* copies of a struct order with its trailing data, used in turn */
     uint32_t transaction;
     size_t begin; /* the offset in `list` of the current transaction */
     size_t taken; /* the offset after the act that acts_find_cause() last returned */

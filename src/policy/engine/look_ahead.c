@@ -2,7 +2,7 @@
  *
  * In a large store, a booking has three cache misses: the seat label, the customer and the order
  * ID. The first two are arguments of the call. The ID is random, so it can be generated in advance.
- * Under a policy with charges, the order's note is a fourth and even slower miss. */
+ */
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 
@@ -28,26 +28,11 @@ static void add_values(const struct store *s, const struct call *call, const str
     }
 }
 
-/* Prefetches the notes of the pregenerated order IDs from `first` on. Notes store an order's
- * charges, so the default policy, which has none, skips this. */
-static void prefetch_notes(const struct policy *p, const struct store *s, size_t first)
-{
-    char texts[POLICY_LOOK_AHEAD][POLICY_NOTE_KEY_BYTES];
-    struct span keys[POLICY_LOOK_AHEAD];
-    size_t count = 0;
-    for (size_t i = first; p->active.version != 0 && i < p->pregenerated.count; i++, count++) {
-        keys[count] =
-            policy_note_key(span_make(p->pregenerated.ids[i], ORDER_ID_BYTES), texts[count]);
-    }
-    store_prefetch_keys(s, keys, count);
-}
-
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
                        size_t count)
 {
     struct prefetch list;
     const struct event *ev = NULL;
-    size_t pregenerated = p->pregenerated.count;
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
         add_values(s, calls[i], &ev, &list);
@@ -58,5 +43,4 @@ void policy_look_ahead(struct policy *p, const struct store *s, const struct cal
         store_prefetch_order(s, span_make(id, ORDER_ID_BYTES), &list);
     }
     prefetch_flush(&list);
-    prefetch_notes(p, s, pregenerated);
 }

@@ -9,6 +9,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 
 /* The object cache is discarded between calls once it has more entries than this. */
@@ -97,10 +98,19 @@ void object_push_area(lua_State *L, uint32_t event, uint32_t area)
 
 void object_push_place(lua_State *L, const struct place *place, struct span type, struct span data)
 {
+    object_push_ticket(L, place, type, data, SPAN_EMPTY);
+}
+
+void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
+                        struct span answers)
+{
     (void)vm_store(L);
     int values = type.len > 0;
     if (data.len > 0) {
         values = 2;
+    }
+    if (answers.len > 0) {
+        values = 3;
     }
     struct object *o = push_object(L, OBJECT_PLACE, 0, values);
     o->event = place->event;
@@ -114,6 +124,10 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
     if (data.len > 0) {
         vm_push_span(L, data);
         lua_setiuservalue(L, -2, 2);
+    }
+    if (answers.len > 0) {
+        vm_push_span(L, answers);
+        lua_setiuservalue(L, -2, 3);
     }
 }
 

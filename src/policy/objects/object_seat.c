@@ -134,7 +134,8 @@ bool place_field(lua_State *L, int index, const struct object *o, int field)
     case FIELD_price: lua_pushinteger(L, o->price); return true;
     case FIELD_type: lua_getiuservalue(L, index, 1); return true;
     case FIELD_data:
-        if (lua_getiuservalue(L, index, 2) == LUA_TSTRING) {
+    case FIELD_answers:
+        if (lua_getiuservalue(L, index, field == FIELD_data ? 2 : 3) == LUA_TSTRING) {
             lua_json_decode(L, vm_to_span(L, -1));
         }
         return true;

@@ -10,6 +10,7 @@
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
+#include "store/order_fields.h"
 
 #define TRUNCATED_ARG(s) (int)((s).len < 64 ? (s).len : 64), (s).data != NULL ? (s).data : ""
 
@@ -447,16 +448,29 @@ void places_push(lua_State *L, const struct places *p)
     }
 }
 
+/* Returns the JSON that a per-ticket field holds for one ticket, or an empty span. */
+static struct span ticket_json(enum order_field tag, struct span value, uint32_t ticket)
+{
+    struct order_row row;
+    struct span encoded = value.len > 0 ? order_ticket_row(value, ticket) : SPAN_EMPTY;
+    return encoded.len > 0 && order_row_next(tag, &encoded, &row) ? row.text[0] : SPAN_EMPTY;
+}
+
 void places_push_order(lua_State *L, const struct order *o)
 {
     struct store *s = vm_store(L);
+    struct span data = store_order_field(s, o, ORDER_TICKET_DATA);
+    struct span answers = store_order_field(s, o, ORDER_TICKET_ANSWERS);
     lua_createtable(L, o->places_count, 0);
-    for (uint32_t i = 0; i < o->places_count; i++) {
+    for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span type = { NULL, 0 };
         if (o->places[i].type != 0) {
             type = store_name(s, o->places[i].type);
         }
-        object_push_place(L, &o->places[i], type, span_make(NULL, 0));
+        object_push_ticket(L, &o->places[i], type, ticket_json(ORDER_TICKET_DATA, data, ticket),
+                           o->places[i].count == 1
+                               ? ticket_json(ORDER_TICKET_ANSWERS, answers, ticket)
+                               : SPAN_EMPTY);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
 }

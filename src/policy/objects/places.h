@@ -47,6 +47,10 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
 void places_push(lua_State *L, const struct places *p);
 void places_push_order(lua_State *L, const struct order *o);
 
+/* Like object_push_place(), for a place of an order whose ticket has `answers` as JSON. [-0, +1] */
+void object_push_ticket(lua_State *L, const struct place *p, struct span type, struct span data,
+                        struct span answers);
+
 /* A Lua list of place objects that is being built on the stack. */
 struct place_list {
     int index; /* Stack index of the list. */

@@ -11,9 +11,9 @@
 #include "base/json.h"
 #include "policy/objects/event_time.h"
 #include "policy/objects/orders/order_lines.h"
-#include "policy/objects/orders/order_purchase.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
 
 /* Fast output
  *
@@ -87,12 +87,9 @@ static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
 }
 
 /* Writes {"event":..,"seat":..[,"count":..][,"type":..]}. */
-static uint8_t *put_place(struct buf *out, uint8_t *to, const struct event *ev, uint32_t number,
-                          uint32_t count, struct span type)
+static uint8_t *put_place(struct buf *out, uint8_t *to, struct span id, struct span label,
+                          uint32_t number, uint32_t count, struct span type)
 {
-    struct span none = { NULL, 0 };
-    struct span id = ev != NULL ? ev->id : none,
-                label = ev != NULL ? place_label(ev, number) : none;
     to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(id.len + label.len + type.len));
     if (to == NULL) {
         return NULL;
@@ -116,31 +113,23 @@ static uint8_t *put_place(struct buf *out, uint8_t *to, const struct event *ev, 
  * "text" instead of the category and type, and may have "included" and "refundable". */
 static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const struct order_line *l)
 {
-    const struct event *ev = store_event_number(s, l->event);
-    struct span category = { NULL, 0 }, type = { NULL, 0 };
-    if (ev != NULL) {
-        category = chart_category_name(ev->chart, l->category);
-    }
+    struct span type = { NULL, 0 };
     if (l->type != 0) {
         type = store_name(s, l->type);
     }
-    size_t texts = (ev != NULL ? ev->id.len : 0) + category.len + type.len + l->text.len;
+    size_t texts = l->event_id.len + l->category.len + type.len + l->text.len;
     to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(texts));
     if (to == NULL) {
         return NULL;
     }
-    if (ev != NULL) {
-        to = PUT_LITERAL(to, "{\"event\":");
-        to = put_text(to, ev->id);
-    } else {
-        to = PUT_LITERAL(to, "{\"event\":null");
-    }
+    to = PUT_LITERAL(to, "{\"event\":");
+    to = put_text_or_null(to, l->event_id);
     if (l->text.len > 0) {
         to = PUT_LITERAL(to, ",\"text\":");
         to = put_text(to, l->text);
-    } else if (ev != NULL) {
+    } else if (l->event_id.len > 0) {
         to = PUT_LITERAL(to, ",\"category\":");
-        to = put_text(to, category);
+        to = put_text(to, l->category);
     }
     if (l->type != 0) {
         to = PUT_LITERAL(to, ",\"type\":");
@@ -182,8 +171,11 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
         if (ev == NULL || ev->number != p->event) {
             ev = store_event_number(s, p->event);
         }
+        struct place_names names =
+            ev != NULL ? (struct place_names){ .event = ev->id, .seat = place_label(ev, p->number) }
+                       : removed_place_names(s, o, i);
         *to = ',';
-        to = put_place(out, to + (i > 0), ev, p->number, p->count,
+        to = put_place(out, to + (i > 0), names.event, names.seat, p->number, p->count,
                        p->type != 0 ? store_name(s, p->type) : span_make(NULL, 0));
     }
     return to;
@@ -208,17 +200,12 @@ static uint8_t *put_head(struct buf *out, const struct order *o)
     return PUT_LITERAL(to, ",\"seats\":[");
 }
 
-/* Writes the rest of an order without the closing brace:
- * ],"price":..,"currency":..,"metadata":..[,"booked_at":..][,"refunds":[..]][,"index":..] */
-static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, const struct order *o,
-                         uint64_t index)
+/* Writes ],"price":..,"currency":..,"metadata":..[,"booked_at":..] */
+static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, const struct order *o)
 {
     struct span metadata = order_metadata(o), currency = order_currency(s, o);
-    struct purchase purchase;
-    order_purchase(s, o, &purchase);
-    to = reserve_space(out, to,
-                       PART_BYTES_MAX + ESCAPED_BYTES_MAX(currency.len) + metadata.len +
-                           purchase.refunds.len);
+    uint64_t booked_ms = store_order_booked_ms(s, o);
+    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(currency.len) + metadata.len);
     if (to == NULL) {
         return NULL;
     }
@@ -232,20 +219,52 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
     } else {
         to = PUT_LITERAL(to, "null");
     }
-    if (purchase.booked_ms > 0) {
+    if (booked_ms > 0) {
         to = PUT_LITERAL(to, ",\"booked_at\":");
-        to = put_number(to, (int64_t)purchase.booked_ms);
-    }
-    if (purchase.refunds.len > 0) {
-        to = PUT_LITERAL(to, ",\"refunds\":");
-        to = (uint8_t *)memcpy(to, purchase.refunds.data, purchase.refunds.len) +
-             purchase.refunds.len;
-    }
-    if (index > 0) {
-        to = PUT_LITERAL(to, ",\"index\":");
-        to = put_number(to, (int64_t)index);
+        to = put_number(to, (int64_t)booked_ms);
     }
     return to;
+}
+
+/* Writes the answers of each ticket as a list, with {} for a ticket that has none. */
+static void put_ticket_answers(struct buf *out, const struct order *o, struct span value)
+{
+    struct span rows[ORDER_SEATS_MAX];
+    struct order_row row;
+    uint32_t tickets = places_tickets(o->places, o->places_count);
+    order_tickets_read(value, rows, tickets);
+    buf_put_u8(out, '[');
+    for (uint32_t i = 0; i < tickets; i++) {
+        (void)order_row_next(ORDER_TICKET_ANSWERS, &rows[i], &row);
+        struct span answers = row.text[0].len > 0 ? row.text[0] : span_of("{}");
+        json_put_comma(out);
+        buf_put(out, answers.data, answers.len);
+    }
+    buf_put_u8(out, ']');
+}
+
+/* Writes [,"refunds":[..]][,"contact":{..}][,"answers":{..}][,"ticket_answers":[..]]. */
+static void put_optional_fields(struct buf *out, const struct store *s, const struct order *o)
+{
+    struct order_row row;
+    struct span value = store_order_field(s, o, ORDER_REFUNDS);
+    if (value.len > 0) {
+        json_put_key(out, "refunds");
+        order_list_put_json(out, ORDER_REFUNDS, value);
+    }
+    if (store_order_row(s, o, ORDER_CONTACT, &row)) {
+        json_put_key(out, "contact");
+        order_row_put_json(out, ORDER_CONTACT, &row);
+    }
+    if (store_order_row(s, o, ORDER_ANSWERS, &row) && row.text[0].len > 0) {
+        json_put_key(out, "answers");
+        buf_put(out, row.text[0].data, row.text[0].len);
+    }
+    value = store_order_field(s, o, ORDER_TICKET_ANSWERS);
+    if (value.len > 0) {
+        json_put_key(out, "ticket_answers");
+        put_ticket_answers(out, o, value);
+    }
 }
 
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index)
@@ -254,9 +273,16 @@ void render_order_unclosed(struct buf *out, struct store *s, const struct order 
     to = to != NULL ? put_seats(out, to, s, o) : NULL;
     to = to != NULL ? reserve_space(out, to, PART_BYTES_MAX) : NULL;
     to = to != NULL ? put_lines(out, PUT_LITERAL(to, "],\"lines\":["), s, o) : NULL;
-    to = to != NULL ? put_tail(out, to, s, o, index) : NULL;
+    to = to != NULL ? put_tail(out, to, s, o) : NULL;
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
+    }
+    if (o->fields_len > 0 || !order_typed(o)) {
+        put_optional_fields(out, s, o);
+    }
+    if (index > 0 && buf_reserve(out, PART_BYTES_MAX)) {
+        to = PUT_LITERAL(out->data + out->len, ",\"index\":");
+        out->len = (size_t)(put_number(to, (int64_t)index) - out->data);
     }
 }
 
@@ -359,7 +385,8 @@ static void render_place(struct buf *out, const struct event *ev, uint32_t numbe
     if (!buf_reserve(out, PART_BYTES_MAX)) {
         return;
     }
-    uint8_t *to = put_place(out, out->data + out->len, ev, number, count, type);
+    uint8_t *to =
+        put_place(out, out->data + out->len, ev->id, place_label(ev, number), number, count, type);
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
     }

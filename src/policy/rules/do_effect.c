@@ -5,6 +5,7 @@
 #include "policy/objects/places.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
 
 static void record_event(struct policy *p, uint32_t event)
 {
@@ -71,6 +72,57 @@ static struct span find_taken_seat(struct store *s, const struct effect *f)
     return span_make(NULL, 0);
 }
 
+/* Migrates the order with this ID, if it exists and is from before feature level 3. */
+static void migrate_order(lua_State *L, struct span id)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    struct error e;
+    error_clear(&e);
+    if (o != NULL && !order_typed(o) && store_migrate_order(vm_store(L), o, &e) != 0) {
+        vm_reject(L, &e);
+    }
+}
+
+/* Migrates the orders that an effect is about to change, if the feature level allows it. Code that
+ * runs at level 3 therefore only ever changes typed orders. */
+static void migrate_changed_orders(lua_State *L, const struct effect *f)
+{
+    bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||
+                         f->kind == EFFECT_GIVE || f->kind == EFFECT_ORDER_FIELDS;
+    if (changes_order && store_untyped_orders(vm_store(L)) > 0 &&
+        store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS) {
+        migrate_order(L, f->id);
+        migrate_order(L, f->id2);
+    }
+}
+
+/* Updates the contact of a guest's order if the effect changes the details in its metadata, which
+ * is how the shop of an older node, and any program written for it, sets them. */
+static int copy_guest_contact(struct store *s, const struct effect *f, struct error *e)
+{
+    bool sets_metadata = f->late || (f->kind == EFFECT_AMEND && (f->set & SET_METADATA) != 0);
+    const struct order *o = sets_metadata ? store_order(s, f->id) : NULL;
+    if (o == NULL || !order_typed(o)) {
+        return 0;
+    }
+    struct buf before = BUF_INIT, after = BUF_INIT;
+    if (!order_put_guest_contact(&before, order_customer(o), order_metadata(o))) {
+        order_field_end(&before, order_field_begin(&before, ORDER_CONTACT));
+    }
+    if (!order_put_guest_contact(&after, order_customer(o), f->text)) {
+        order_field_end(&after, order_field_begin(&after, ORDER_CONTACT));
+    }
+    int rc = before.failed || after.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+    if (rc == 0 && !span_eq(buf_span(&before), buf_span(&after))) {
+        struct effect set = { .kind = EFFECT_ORDER_FIELDS, .id = f->id };
+        set.fields = buf_span(&after);
+        rc = store_do(s, &set, e);
+    }
+    buf_free(&before);
+    buf_free(&after);
+    return rc;
+}
+
 void do_effect(lua_State *L, const struct effect *f)
 {
     struct policy *p = vm_of(L);
@@ -83,19 +135,20 @@ void do_effect(lua_State *L, const struct effect *f)
     }
     struct error e;
     error_clear(&e);
-    sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + f->text.len / 16);
+    sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
     if (f->kind != EFFECT_TAKE) { /* A take never releases seats. */
         freed_record_effect(p, f);
     }
-    if (store_do(s, f, &e) == 0) {
+    size_t mark = store_tx_mark(s);
+    migrate_changed_orders(L, f);
+    if (copy_guest_contact(s, f, &e) == 0 && store_do(s, f, &e) == 0) {
         p->wrote = true;
         return;
     }
-    if (e.code == ERR_TAKEN) {
-        struct span seat = find_taken_seat(s, f);
-        if (seat.len > 0) {
-            vm_reject_seat(L, &e, seat);
-        }
+    struct span seat = e.code == ERR_TAKEN ? find_taken_seat(s, f) : SPAN_EMPTY;
+    store_tx_undo_to(s, mark);
+    if (seat.len > 0) {
+        vm_reject_seat(L, &e, seat);
     }
     vm_reject(L, &e);
 }

@@ -340,6 +340,20 @@ static int push_failure(const struct search *s, int orphans)
     return 3;
 }
 
+/* In the list of seats on top of the stack, replaces each seat that has a ticket type with a place
+ * of that type. [-0, +0] */
+static void add_ticket_types(const struct search *s)
+{
+    for (uint32_t n = 0; s->types != NULL && n < s->count * s->returned_events; n++) {
+        uint32_t i = n % s->count;
+        if (s->types[i].len > 0) {
+            struct place p = { s->event[n / s->count]->number, s->block[i], 1, 0, 0 };
+            object_push_place(s->L, &p, s->types[i], SPAN_EMPTY);
+            lua_rawseti(s->L, -2, (lua_Integer)n + 1);
+        }
+    }
+}
+
 int tx_best(lua_State *L)
 {
     struct search s;
@@ -389,6 +403,7 @@ int tx_best(lua_State *L)
     }
     if (s.found) {
         best_push_block(&s);
+        add_ticket_types(&s);
         return 1;
     }
     return push_failure(&s, orphans);

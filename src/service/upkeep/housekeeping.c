@@ -1,5 +1,5 @@
-/* The leader's background work: expiring holds, deleting old results and orders, and deploying the
- * first policy of a new cluster.
+/* The leader's background work: expiring holds, deleting old results and orders, migrating orders
+ * to typed fields, and deploying the first policy of a new cluster.
  *
  * Each action is a transaction at the start of the open batch, so a request never sees a hold that
  * is past its expiry. A timer opens a batch when no request does. The work per batch is limited,
@@ -10,29 +10,34 @@
 
 #include "base/mem.h"
 #include "service/upkeep/upkeep.h"
+#include "store/order_fields.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"
 
 /* One effect deletes at most this time span of stored results, which keeps each iteration short. */
-#define RESULT_SLICE_MS 50
+#define RESULT_SLICE_MS    50
 /* The longest time for which the timer is set. */
-#define LOOK_AHEAD_MS   60000
+#define LOOK_AHEAD_MS      60000
 /* Delay after a failed action, which prevents a busy loop. */
-#define PAUSE_MS        5000
+#define PAUSE_MS           5000
+/* One batch migrates at most this many orders, and stops when its effects reach this size. */
+#define MIGRATE_ORDERS_MAX 256
+#define MIGRATE_BYTES_MAX  (128 * 1024)
 
 struct housekeeping {
     struct service *service;
     struct env_timer *timer;
     /* How long an ended order is kept after its last change. */
     uint64_t keep_ended_ms;
-    bool due;          /* A batch must be opened for housekeeping. */
-    bool failed;       /* An action failed, so the next attempt is delayed. */
-    struct buf *entry; /* The log entry of the open batch. */
-    uint32_t added;    /* Number of transactions added to that entry. */
-    uint64_t stop_ns;  /* Monotonic time at which this batch stops expiring holds. */
-    uint64_t tick;     /* The minute of cluster time in which policy_tick() last ran. */
-    bool ticking;      /* policy_tick() ran out of time and must continue. */
+    bool due;                  /* A batch must be opened for housekeeping. */
+    bool failed;               /* An action failed, so the next attempt is delayed. */
+    struct buf *entry;         /* The log entry of the open batch. */
+    uint32_t added;            /* Number of transactions added to that entry. */
+    uint64_t stop_ns;          /* Monotonic time at which this batch stops expiring holds. */
+    uint64_t tick;             /* The minute of cluster time in which policy_tick() last ran. */
+    bool ticking;              /* policy_tick() ran out of time and must continue. */
+    uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
 };
 
 static void on_timer(void *arg)
@@ -153,15 +158,46 @@ static void drop_ended_orders(struct service *s, struct store *store, uint64_t t
 {
     for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
         const struct order *o = store_oldest_ended(store);
-        char key[POLICY_NOTE_KEY_BYTES];
+        char key[ORDER_NOTE_KEY_BYTES];
         struct span kept;
-        struct effect note = { .kind = EFFECT_KV_SET, .id = policy_note_key(order_id(o), key) };
+        struct effect note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
         struct effect f = { .kind = EFFECT_ORDER_DROP, .id = order_id(o) };
         bool noted = store_kv(store, note.id, &kept);
         if (!add_effect(s, "drop-order", &f) || (noted && !add_effect(s, "drop-order", &note))) {
             return;
         }
     }
+}
+
+static bool migration_due(const struct store *store)
+{
+    return store_untyped_orders(store) > 0 &&
+           store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
+}
+
+/* Migrates the next orders from before feature level 3 in one transaction. Each order records that
+ * it has been migrated, so a new leader continues without any other state. */
+static void migrate_orders(struct housekeeping *h, struct store *store)
+{
+    struct error e;
+    error_clear(&e);
+    store_tx_begin(store);
+    for (int n = 0; n < MIGRATE_ORDERS_MAX && store_tx_effects(store).len < MIGRATE_BYTES_MAX;
+         n++) {
+        const struct order *o = store_next_untyped(store, &h->migration_cursor);
+        if (o == NULL) {
+            break;
+        }
+        if (store_migrate_order(store, o, &e) != 0) {
+            log_error("cannot migrate order %.*s: %s", SPAN_ARG(order_id(o)), e.message);
+            h->failed = true;
+            break;
+        }
+    }
+    if (store_tx_effects(store).len > 0) {
+        add_transaction(h, "migrate-orders", store_tx_effects(store));
+    }
+    store_tx_end(store);
 }
 
 /* Adds a transaction from an expiry or policy tick to the entry, and returns whether there is time
@@ -234,6 +270,9 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
         drop_results(s, store, time_ms);
     }
     drop_ended_orders(s, store, time_ms);
+    if (migration_due(store)) {
+        migrate_orders(h, store);
+    }
     if (first_policy_is_due(s, store)) {
         put_first_policy(s);
     }
@@ -244,7 +283,7 @@ static bool anything_due(const struct service *s, const struct store *store, uin
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
            ended_orders_due(s, store, time_ms) || first_policy_is_due(s, store) ||
-           tick_due(s, store, time_ms);
+           tick_due(s, store, time_ms) || migration_due(store);
 }
 
 void housekeeping_schedule(struct service *s)

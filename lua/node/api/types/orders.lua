@@ -25,23 +25,33 @@ object("Order", "A hold or a booking.", {
     extends = "OrderSummary",
     CUSTOMER,
     { "metadata?", "any", "The JSON object that was stored with the order, unchanged, or null." },
-    { "booked_at?", "time", "When the order was booked. A cancelled order keeps it if there was a refund. For an order "
-        .. "that version 0.1.0 changed last, it is the time of that change." },
+    { "booked_at?", "time", "When the order was booked. For an order that version 0.1.0 changed last, it is the time "
+        .. "of that change. An order cancelled before version 0.3.0 has it only if there was a refund." },
     { "refunds?", "Refund[]", "The refunds of a booking, one for each cancellation." },
+    { "contact?", "OrderContact", "The buyer's contact details. For a guest of the shop, they are also in `metadata`." },
+    { "answers?", "any", "An object with the buyer's answers to questions about the whole order." },
+    { "ticket_answers?", "any[]", "An object with the answers for each ticket, in the order of `seats`." },
     { "already?", "boolean", "True if the request changed nothing because the order was already in that state." },
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
 })
 
+object("OrderContact", "The contact details that are stored with an order.", {
+    { "name?", "string", "The buyer's name." },
+    { "email?", "string", "The email address." },
+    { "phone?", "string", "The phone number." },
+    { "language?", "string", "A language tag, such as `en` or `pt-BR`." },
+})
+
 object("Seat", "A seat, or several places in a general admission area.", {
-    { "event", "string|null", "The event's ID, or null if the event was removed." },
-    { "seat", "string|null", "The label of the seat or area, or null if the event was removed." },
+    { "event", "string|null", "The event's ID, or null if the event was removed before version 0.3.0." },
+    { "seat", "string|null", "The label of the seat or area, or null if the event was removed before version 0.3.0." },
     { "count?", "integer", "The number of places. Only for an area." },
     { "type?", "string", "The ticket type, such as `child`." },
 })
 
 object("Line", "A line of an order: tickets with the same event, category, type and price, or one charge.", {
-    { "event", "string|null", "The event's ID, or null if the event was removed." },
+    { "event", "string|null", "The event's ID, or null if the event was removed before version 0.3.0." },
     { "category?", "string", "The price category. Only for tickets." },
     { "type?", "string", "The ticket type." },
     { "text?", "string", "The name of a fee, tax or discount. If the policy has overridden the order's price, the last "

@@ -3,9 +3,7 @@
 
 #include <string.h>
 
-#include "base/json.h"
-#include "base/json_read.h"
-#include "policy/policy.h"
+#include "store/order_fields.h"
 
 #define FULL_RATE 100000 /* The rate that means 100%. */
 
@@ -54,89 +52,45 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
     return sum;
 }
 
-/* ---- Storage format: {"charges":[["Booking fee",150,0,0,1]],...} ----------------------------- */
+/* ---- Storage in the field ORDER_CHARGES ------------------------------------------------------ */
 
 enum charge_flag { PER_TICKET = 1, INCLUDED = 2, KEPT = 4 };
 
 void charges_put(struct buf *out, const struct charges *c)
 {
-    buf_put(out, "[", 1);
+    struct order_row row;
     for (uint32_t i = 0; i < c->count; i++) {
         const struct charge *one = &c->list[i];
-        int64_t flags = (one->per_ticket ? PER_TICKET : 0) | (one->included ? INCLUDED : 0) |
-                        (one->kept ? KEPT : 0);
-        const int64_t numbers[] = { one->price, one->rate, one->event, flags };
-        json_put_comma(out);
-        buf_put(out, "[", 1);
-        json_put_string(out, span_make(one->text, one->text_len));
-        for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++) {
-            json_put_comma(out);
-            json_put_int(out, numbers[k]);
-        }
-        buf_put(out, "]", 1);
-    }
-    buf_put(out, "]", 1);
-}
-
-/* Parses one stored charge after its opening bracket. Returns false if it is malformed. */
-static bool read_charge(struct json_scan *scan, struct charge *out)
-{
-    int64_t numbers[4];
-    if (json_next(scan) != JSON_STRING || scan->text.len > sizeof out->text) {
-        return false;
-    }
-    out->text_len = (uint8_t)scan->text.len;
-    memcpy(out->text, scan->text.data, scan->text.len);
-    for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++) {
-        if (json_next(scan) != JSON_INT) {
-            return false;
-        }
-        numbers[k] = scan->integer;
-    }
-    out->price = numbers[0];
-    out->rate = (int32_t)numbers[1];
-    out->event = (uint32_t)numbers[2];
-    out->per_ticket = (numbers[3] & PER_TICKET) != 0;
-    out->included = (numbers[3] & INCLUDED) != 0;
-    out->kept = (numbers[3] & KEPT) != 0;
-    return json_next(scan) == JSON_LIST_END;
-}
-
-static void read_note(struct json_scan *scan, struct charges *out)
-{
-    if (json_next(scan) != JSON_OBJECT) {
-        return;
-    }
-    while (json_next(scan) == JSON_KEY) {
-        bool found = span_is(scan->text, "charges");
-        const char *from = scan->p;
-        enum json_token first = json_next(scan);
-        struct span raw;
-        if (!found || first != JSON_LIST) {
-            if (!json_skip(scan, first, from, &raw)) {
-                return;
-            }
-            continue;
-        }
-        while (out->count < ORDER_CHARGES_MAX && json_next(scan) == JSON_LIST &&
-               read_charge(scan, &out->list[out->count])) {
-            out->count++;
-        }
-        return;
+        row.text[CHARGE_TEXT] = (struct span){ one->text, one->text_len };
+        row.number[CHARGE_PRICE] = one->price;
+        row.number[CHARGE_RATE] = one->rate;
+        row.number[CHARGE_EVENT] = one->event;
+        row.number[CHARGE_FLAGS] = (one->per_ticket ? PER_TICKET : 0) |
+                                   (one->included ? INCLUDED : 0) | (one->kept ? KEPT : 0);
+        order_row_put(out, ORDER_CHARGES, &row);
     }
 }
 
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out)
 {
-    char key[POLICY_NOTE_KEY_BYTES];
-    struct span note;
+    struct span rows = store_order_field(s, o, ORDER_CHARGES);
+    struct order_row row;
     out->count = 0;
-    /* The default policy has no charges, so its bookings skip the lookup. */
-    if (o->policy != 0 && store_kv(s, policy_note_key(order_id(o), key), &note)) {
-        struct json_scan scan;
-        json_scan_init(&scan, note);
-        read_note(&scan, out);
-        json_scan_free(&scan);
+    while (rows.len > 0 && out->count < ORDER_CHARGES_MAX &&
+           order_row_next(ORDER_CHARGES, &rows, &row) &&
+           row.text[CHARGE_TEXT].len <= CHARGE_TEXT_BYTES_MAX) {
+        struct charge *one = &out->list[out->count++];
+        int64_t flags = row.number[CHARGE_FLAGS];
+        one->text_len = (uint8_t)row.text[CHARGE_TEXT].len;
+        if (one->text_len > 0) {
+            memcpy(one->text, row.text[CHARGE_TEXT].data, one->text_len);
+        }
+        one->price = row.number[CHARGE_PRICE];
+        one->rate = (int32_t)row.number[CHARGE_RATE];
+        one->event = (uint32_t)row.number[CHARGE_EVENT];
+        one->per_ticket = (flags & PER_TICKET) != 0;
+        one->included = (flags & INCLUDED) != 0;
+        one->kept = (flags & KEPT) != 0;
     }
 }
 

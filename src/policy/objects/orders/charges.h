@@ -2,9 +2,7 @@
  * or a discount.
  *
  * An order stores how its charges are calculated, and the amounts are derived from its current
- * places. The charges live in the order's note (see policy_note_key()), so every release stores and
- * replicates them. Older releases still report the right total, because the order's price includes
- * them. None of these functions raises. */
+ * places. The order's price includes them. None of these functions raises. */
 #ifndef USHER_POLICY_CHARGES_H
 #define USHER_POLICY_CHARGES_H
 
@@ -39,7 +37,7 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 
 /* Reads the charges stored for an order. */
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
-/* Appends the charges as JSON in their storage format. */
+/* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
 /* Applies the difference between the policy's charges before (`previous`) and after (`after`) a
  * change of seats to the order's charges `own`. Returns whether `own` changed. */

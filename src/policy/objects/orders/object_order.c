@@ -1,10 +1,9 @@
 /* Implements the fields of order objects. */
 #include "policy/objects/object_class.h"
+#include "policy/objects/orders/field_values.h"
 #include "policy/objects/orders/order_lines.h"
-#include "policy/objects/orders/order_purchase.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
-#include "sandbox/lua_json.h"
 
 static void set_integer(lua_State *L, const char *name, int64_t value)
 {
@@ -15,17 +14,16 @@ static void set_integer(lua_State *L, const char *name, int64_t value)
 static void push_line(lua_State *L, const struct order_line *line)
 {
     struct store *s = vm_store(L);
-    const struct event *ev = store_event_number(s, line->event);
     lua_createtable(L, 0, 6);
-    if (ev != NULL) {
-        vm_push_span(L, ev->id);
+    if (line->event_id.len > 0) {
+        vm_push_span(L, line->event_id);
         lua_setfield(L, -2, "event");
     }
     if (line->text.len > 0) {
         vm_push_span(L, line->text);
         lua_setfield(L, -2, "text");
-    } else if (ev != NULL) {
-        vm_push_span(L, chart_category_name(ev->chart, line->category));
+    } else if (line->event_id.len > 0) {
+        vm_push_span(L, line->category);
         lua_setfield(L, -2, "category");
     }
     if (line->type != 0) {
@@ -75,25 +73,6 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
-/* Pushes order.refunds, a possibly empty list of {at=, price=, kept=, seats=}. */
-static void push_refunds(lua_State *L, const struct order *order)
-{
-    struct purchase purchase;
-    order_purchase(vm_store(L), order, &purchase);
-    if (purchase.refunds.len > 0) {
-        lua_json_decode(L, purchase.refunds);
-    } else {
-        lua_newtable(L);
-    }
-}
-
-static uint64_t booked_ms(const struct store *s, const struct order *order)
-{
-    struct purchase purchase;
-    order_purchase(s, order, &purchase);
-    return purchase.booked_ms;
-}
-
 bool order_field(lua_State *L, const struct object *o, int field)
 {
     struct store *s = vm_store(L);
@@ -113,8 +92,11 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_expires_at: return push_ms(L, order->expires_ms);
     case FIELD_first_held_at: return push_ms(L, order->first_held_ms);
     case FIELD_changed_at: return push_ms(L, order->changed_ms);
-    case FIELD_booked_at: return push_ms(L, booked_ms(s, order));
-    case FIELD_refunds: push_refunds(L, order); return true;
+    case FIELD_booked_at: return push_ms(L, store_order_booked_ms(s, order));
+    case FIELD_refunds: field_push(L, order, ORDER_REFUNDS); return true;
+    case FIELD_contact: field_push(L, order, ORDER_CONTACT); return true;
+    case FIELD_answers: field_push(L, order, ORDER_ANSWERS); return true;
+    case FIELD_ticket_answers: field_push(L, order, ORDER_TICKET_ANSWERS); return true;
     case FIELD_seats: places_push_order(L, order); return true;
     case FIELD_lines: push_lines(L, order); return true;
     case FIELD_price: lua_pushinteger(L, order->price); return true;

@@ -2,11 +2,27 @@
 #include "policy/objects/orders/order_lines.h"
 
 #include "policy/objects/places.h"
+#include "store/order_fields.h"
+
+struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
+{
+    /* A webhook renders the version that was cancelled, and the names were added after it. */
+    const struct order *newest = store_order(s, order_id(o));
+    if (newest != NULL && newest->places_count == o->places_count) {
+        o = newest;
+    }
+    struct order_row row;
+    struct span names = order_ticket_row(store_order_field(s, o, ORDER_REMOVED_PLACES),
+                                         places_tickets(o->places, i));
+    (void)order_row_next(ORDER_REMOVED_PLACES, &names, &row);
+    return (struct place_names){ row.text[REMOVED_EVENT], row.text[REMOVED_SEAT],
+                                 row.text[REMOVED_CATEGORY], row.text[REMOVED_CURRENCY] };
+}
 
 static bool same_line(const struct order_line *a, const struct order_line *b)
 {
-    return a->event == b->event && a->category == b->category && a->type == b->type &&
-           a->each == b->each;
+    return a->event == b->event && a->type == b->type && a->each == b->each &&
+           span_eq(a->category, b->category);
 }
 
 /* Returns the number of the event that all places share, or 0 if there is no single event. */
@@ -66,6 +82,19 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
     return sum;
 }
 
+/* Returns the ID of an event. A removed event is looked up in the first `count` lines. */
+static struct span find_event_id(const struct store *s, const struct order_lines *lines,
+                                 uint32_t count, uint32_t event)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (lines->line[i].event == event) {
+            return lines->line[i].event_id;
+        }
+    }
+    const struct event *ev = store_event_number(s, event);
+    return ev != NULL ? ev->id : SPAN_EMPTY;
+}
+
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t left = o->price;
@@ -78,14 +107,22 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
         }
         uint32_t count = p->count > 0 ? p->count : 1;
         struct order_line line = { .event = p->event,
-                                   .category = ev != NULL ? place_category(ev, p->number) : 0,
                                    .type = p->type,
                                    .count = count,
                                    .each = p->price / (int64_t)count,
                                    .total = p->price };
+        if (ev != NULL) {
+            line.event_id = ev->id;
+            line.category = chart_category_name(ev->chart, place_category(ev, p->number));
+        } else {
+            struct place_names names = removed_place_names(s, o, i);
+            line.event_id = names.event;
+            line.category = names.category;
+        }
         left -= p->price;
         add_place(out, &line);
     }
+    uint32_t ticket_lines = out->count;
     left -= add_charges(s, o, out);
     if (left != 0) {
         out->line[out->count++] = (struct order_line){ .event = only_event_number(o),
@@ -93,6 +130,9 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
                                                        .each = left,
                                                        .total = left,
                                                        .text = span_of("adjustment") };
+    }
+    for (uint32_t i = ticket_lines; i < out->count; i++) {
+        out->line[i].event_id = find_event_id(s, out, ticket_lines, out->line[i].event);
     }
 }
 
@@ -111,6 +151,9 @@ int64_t order_refund(const struct store *s, const struct order *o)
 
 struct span order_currency(const struct store *s, const struct order *o)
 {
-    const struct event *ev = o->places_count > 0 ? store_event_number(s, o->places[0].event) : NULL;
-    return ev != NULL ? ev->currency : span_make(NULL, 0);
+    if (o->places_count == 0) {
+        return SPAN_EMPTY;
+    }
+    const struct event *ev = store_event_number(s, o->places[0].event);
+    return ev != NULL ? ev->currency : removed_place_names(s, o, 0).currency;
 }

@@ -7,7 +7,9 @@
 #define PLACE_LINES_MAX 64
 #define ORDER_LINES_MAX (PLACE_LINES_MAX + ORDER_CHARGES_MAX + 1)
 struct order_line {
-    uint32_t event, category, type, count;
+    uint32_t event, type, count;
+    /* The event's ID and, for tickets, the category. They are empty if they are unknown. */
+    struct span event_id, category;
     int64_t each, total;
     struct span text; /* The description of a charge or adjustment, whose `event` may be 0. */
     int64_t included; /* The amount of an included charge, whose `total` is 0. */
@@ -25,6 +27,13 @@ struct order_lines {
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);
+/* What a place is called. The names are empty if they are unknown. */
+struct place_names {
+    struct span event, seat, category, currency;
+};
+/* Returns the names of place i of an order whose event has been removed. Events that were removed
+ * below feature level 3 have left none. */
+struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
 /* Returns the currency of the order's first event, or an empty span if it has none. */
 struct span order_currency(const struct store *s, const struct order *o);
 

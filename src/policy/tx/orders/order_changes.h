@@ -1,4 +1,4 @@
-/* Helpers that the `tx` methods share to change an order: its note, places and price. */
+/* Helpers that the `tx` methods share to change an order: its fields, places and price. */
 #ifndef USHER_POLICY_ORDER_CHANGES_H
 #define USHER_POLICY_ORDER_CHANGES_H
 
@@ -6,32 +6,24 @@
 #include "policy/objects/places.h"
 #include "policy/vm/vm.h"
 
-/* ---- Notes (order_notes.c) ------------------------------------------------------------------- */
+/* ---- Charges, codes and notes (field_changes.c, tx_codes.c) ---------------------------------- */
 
-/* Reads and writes an order's note, a JSON object with data that the order record lacks, such as
- * its charges and the codes used to buy it.
- *
- * The note is stored in the policy's key-value data under a key that no command can name, so every
- * release stores and replicates it. It is deleted when the order is dropped. */
-
-/* Pushes the order's note as a table, or nil if it has none. [-0, +1] */
-void notes_push(lua_State *L, struct span id);
-/* Pops a table and stores it as the order's note. [-1, +0] */
-void notes_write(lua_State *L, struct span id);
-/* Copies an order's note, except for the refunds, to an order that was split off it. [-0, +0] */
+/* Copies the note of an order from before feature level 3, except for the refunds, to an order that
+ * was split off it. The store copies typed fields itself. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
 /* Deletes the order's note, if it has one. [-0, +0] */
 void notes_drop(lua_State *L, struct span id);
 
-/* Replaces the charges in the order's note. [-0, +0] */
+/* Replaces the order's charges. [-0, +0] */
 void charges_save(lua_State *L, struct span id, const struct charges *c);
-/* Adds the request's codes to the note of the order that it created or changed. [-0, +0] */
-void codes_save(lua_State *L, struct span id);
+/* Returns the value of the field ORDER_CODES for the request's codes and those of the order `o`,
+ * which may be NULL. It is empty if the request has none. The stack keeps it alive. [-0, +n] */
+struct span codes_encode(lua_State *L, const struct order *o);
 
-/* ---- Booking time and refunds (purchase_notes.c) --------------------------------------------- */
+/* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
 
-/* Saves an order's booking time in its note. Call this before changing the order, because until
- * then the booking time is the time of its last change. [-0, +0] */
+/* Saves an order's booking time below feature level 3. Call this before changing the order, because
+ * until then the booking time is the time of its last change. [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's value before a cancellation, from which the refund is computed. */

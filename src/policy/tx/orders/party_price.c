@@ -60,6 +60,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     memcpy(out->type, party->type, party->count * sizeof(*out->type));
     memcpy(out->place, party->place, party->count * sizeof(*out->place));
     out->typed = party->typed;
+    out->data = party->data;
     for (uint32_t i = 0; i < out->count; i++) {
         out->place[i].price = 0;
     }

@@ -1,9 +1,11 @@
 /* Implements tx:codes and tx:with_codes, which handle the presale and discount codes of requests
  * and orders. */
 #include <lauxlib.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "policy/objects/object.h"
+#include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -59,40 +61,51 @@ static void push_request_codes(lua_State *L)
     }
 }
 
-/* Adds the codes stored in the order's note to the table on top of the stack. [-0, +0] */
-static void add_stored_codes(lua_State *L, struct span order)
+/* Adds the order's codes to the table on top of the stack. [-0, +0] */
+static void add_stored_codes(lua_State *L, const struct order *o)
 {
-    notes_push(L, order);
-    if (!lua_istable(L, -1)) {
-        lua_pop(L, 1);
-        return;
+    struct span codes = store_order_field(vm_store(L), o, ORDER_CODES);
+    struct order_row row;
+    while (order_row_next(ORDER_CODES, &codes, &row)) {
+        vm_push_span(L, row.text[0]);
+        lua_pushboolean(L, 1);
+        lua_rawset(L, -3);
     }
-    (void)lua_getfield(L, -1, "codes");
-    lua_remove(L, -2);
-    add_codes(L);
 }
 
-void codes_save(lua_State *L, struct span id)
+static int compare_codes(const void *a, const void *b)
+{
+    const struct span *x = a, *y = b;
+    int order = memcmp(x->data, y->data, x->len < y->len ? x->len : y->len);
+    return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
+}
+
+struct span codes_encode(lua_State *L, const struct order *o)
 {
     if (!request_has_codes(vm_of(L))) {
-        return;
+        return SPAN_EMPTY;
     }
     push_request_codes(L);
-    add_stored_codes(L, id);
-    lua_pushnil(L);
-    if (lua_next(L, -2) == 0) {
-        lua_pop(L, 1); /* The customer joined the waiting list without a code. */
-        return;
+    if (o != NULL) {
+        add_stored_codes(L, o);
     }
-    lua_pop(L, 2);
-    notes_push(L, id);
-    if (lua_isnil(L, -1)) {
-        lua_pop(L, 1);
-        lua_createtable(L, 0, 1);
+    int set = lua_gettop(L);
+    size_t count = 0;
+    for (lua_pushnil(L); lua_next(L, set); lua_pop(L, 1)) {
+        count++;
     }
-    lua_insert(L, -2);
-    lua_setfield(L, -2, "codes");
-    notes_write(L, id);
+    struct span *codes = lua_newuserdatauv(L, count * sizeof *codes, 0), *next = codes;
+    for (lua_pushnil(L); lua_next(L, set); lua_pop(L, 1)) {
+        *next++ = vm_to_span(L, -2);
+    }
+    qsort(codes, count, sizeof *codes, compare_codes);
+    struct buf *out = &vm_of(L)->scratch;
+    buf_clear(out);
+    for (size_t i = 0; i < count; i++) {
+        order_row_put(out, ORDER_CODES, &(struct order_row){ .text = { codes[i] } });
+    }
+    vm_push_span(L, fields_built(L, out));
+    return vm_to_span(L, -1);
 }
 
 /* tx:codes([order]) returns {code = true} for the request's codes and those stored with the
@@ -104,7 +117,7 @@ static int tx_codes(lua_State *L)
     push_request_codes(L);
     const struct order *o = lua_isnil(L, 2) ? NULL : object_order(L, 2);
     if (o != NULL) {
-        add_stored_codes(L, order_id(o));
+        add_stored_codes(L, o);
     }
     return 1;
 }

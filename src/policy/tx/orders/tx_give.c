@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -66,7 +67,7 @@ static int do_give(lua_State *L)
         enforce_give_rules(L, o);
     }
     purchase_save_booking_time(L, f.id);
-    do_effect(L, &f);
+    give_apply(L, &f);
     object_push_order(L, f.id);
     hooks_run(L, HOOK_GIVE, 7, NULL, 6);
     return 1;

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -336,7 +337,9 @@ static int tx_set(lua_State *L)
     if (!lua_isnil(L, 3)) {
         f.text = encode_value(L, "the value");
     }
-    do_effect(L, &f);
+    if (!note_set_emulated(L, f.id, f.text)) {
+        do_effect(L, &f);
+    }
     return 0;
 }
 
@@ -344,11 +347,11 @@ static int tx_set(lua_State *L)
 static int tx_get(lua_State *L)
 {
     object_check_tx(L);
-    struct span value;
-    if (!store_kv(vm_store(L), vm_check_span(L, 2, "the key"), &value)) {
-        lua_pushnil(L);
-    } else {
+    struct span key = vm_check_span(L, 2, "the key"), value;
+    if (store_kv(vm_store(L), key, &value)) {
         lua_json_decode(L, value);
+    } else if (!note_push_emulated(L, key)) {
+        lua_pushnil(L);
     }
     return 1;
 }

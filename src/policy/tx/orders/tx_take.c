@@ -15,6 +15,7 @@
 
 #include "base/text.h"
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
@@ -76,13 +77,10 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     lua_settop(L, top);
 }
 
-/* Stores the request's charges and codes in the order's note. */
-static void save_notes(lua_State *L, const struct seat_request *t)
+/* Applies the take or reseat, together with its charges, codes and the data of its places. */
+static void apply_sale(lua_State *L, struct seat_request *t)
 {
-    if (t->priced) {
-        charges_save(L, t->f.id, &t->charges);
-    }
-    codes_save(L, t->f.id);
+    sale_apply(L, &t->f, &(struct sale_details){ t->priced ? &t->charges : NULL, t->places });
 }
 
 static void set_places(lua_State *L, struct seat_request *t)
@@ -240,7 +238,7 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
     }
 }
 
-/* Evaluates and prices a take, applies its effect and writes the order's note. For a late
+/* Evaluates and prices a take, and applies its effect. For a late
  * confirmation, the expired order is at stack index 5. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
@@ -260,11 +258,7 @@ static void make_order(lua_State *L, struct seat_request *t)
         evaluate_and_price(L, t);
     }
     set_places(L, t);
-    do_effect(L, &t->f);
-    if (t->f.late) {
-        notes_drop(L, t->f.id);
-    }
-    save_notes(L, t);
+    apply_sale(L, t);
 }
 
 /* Reads the places and sets the prices that apply if there is no price function: the original
@@ -478,6 +472,7 @@ static int do_reseat(lua_State *L)
     const struct places *before = places_of_order(L, o);
     int64_t adjustment = adjustment_to_keep(L, o, before);
     party_keep_prices(L, t.places, before);
+    places_inherit_data(L, t.places, before);
     const struct places *gains = places_minus(L, t.places, before);
     const struct places *leaves = places_minus(L, before, t.places);
     t.ask = (struct ask){ .verb = VERB_RESEAT,
@@ -492,8 +487,7 @@ static int do_reseat(lua_State *L)
     }
     set_places(L, &t);
     purchase_save_booking_time(L, t.f.id);
-    do_effect(L, &t.f);
-    save_notes(L, &t);
+    apply_sale(L, &t);
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
     if (t.priced && adjustment != 0) {

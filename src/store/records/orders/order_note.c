@@ -323,8 +323,17 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     return booked_ms;
 }
 
+/* Returns the order's newest version if it has been migrated since version o, and otherwise o.
+ * Webhooks read the versions of a log entry when later effects may have deleted the note. */
+static const struct order *migrated_version(const struct store *s, const struct order *o)
+{
+    const struct order *newest = store_order(s, order_id(o));
+    return newest != NULL && order_typed(newest) ? newest : o;
+}
+
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
 {
+    o = order_typed(o) ? o : migrated_version(s, o);
     if (order_typed(o) || tag > ORDER_CONTACT) {
         return o->fields_len > 0 ? order_fields_find(order_fields(o), tag) : SPAN_EMPTY;
     }
@@ -351,7 +360,11 @@ static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
 
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 {
-    return order_typed(o) ? o->booked_ms : untyped_booked_ms(o, convert_order(s, o));
+    if (order_typed(o)) {
+        return o->booked_ms;
+    }
+    const struct order *newest = migrated_version(s, o);
+    return untyped_booked_ms(o, order_typed(newest) ? newest->booked_ms : convert_order(s, o));
 }
 
 /* ---- Migration ---- */

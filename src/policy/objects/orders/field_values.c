@@ -1,0 +1,75 @@
+/* Converts the optional fields of orders to Lua values. */
+#include "policy/objects/orders/field_values.h"
+
+#include "policy/vm/vm.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+/* Pushes one column of a row, or nil if it is absent. [-0, +1] */
+static void push_column(lua_State *L, enum order_column_type type, int64_t number, struct span text)
+{
+    if (type == COLUMN_INT || number != 0) {
+        lua_pushinteger(L, number);
+    } else if (text.len == 0) {
+        lua_pushnil(L);
+    } else if (type == COLUMN_JSON) {
+        lua_json_decode(L, text);
+    } else {
+        vm_push_span(L, text);
+    }
+}
+
+/* Decodes and pushes the first row of `*value`, and advances `*value` past it. [-0, +1] */
+static void push_next_row(lua_State *L, enum order_field tag, struct span *value)
+{
+    const struct order_column *columns = order_field_def(tag)->columns;
+    struct order_row row;
+    (void)order_row_next(tag, value, &row);
+    if (columns[1].name == NULL) {
+        push_column(L, columns[0].type, row.number[0], row.text[0]);
+        return;
+    }
+    lua_newtable(L);
+    for (unsigned i = 0; columns[i].name != NULL; i++) {
+        push_column(L, columns[i].type, row.number[i], row.text[i]);
+        lua_setfield(L, -2, columns[i].name);
+    }
+}
+
+/* Pushes a list with the row of each ticket, or false for a ticket without one. [-0, +1] */
+static void push_ticket_rows(lua_State *L, enum order_field tag, struct span value,
+                             uint32_t tickets)
+{
+    struct span rows[ORDER_SEATS_MAX];
+    order_tickets_read(value, rows, tickets);
+    lua_createtable(L, (int)tickets, 0);
+    for (uint32_t i = 0; i < tickets; i++) {
+        if (rows[i].len > 0) {
+            push_next_row(L, tag, &rows[i]);
+        } else {
+            lua_pushboolean(L, 0);
+        }
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_json_mark_list(L);
+}
+
+void field_push(lua_State *L, const struct order *o, enum order_field tag)
+{
+    struct span value = store_order_field(vm_store(L), o, tag);
+    enum order_field_shape shape = order_field_def(tag)->shape;
+    if (shape == SHAPE_LIST) {
+        lua_newtable(L);
+        for (lua_Integer i = 1; value.len > 0; i++) {
+            push_next_row(L, tag, &value);
+            lua_rawseti(L, -2, i);
+        }
+        lua_json_mark_list(L);
+    } else if (value.len == 0) {
+        lua_pushnil(L);
+    } else if (shape == SHAPE_ROW) {
+        push_next_row(L, tag, &value);
+    } else {
+        push_ticket_rows(L, tag, value, places_tickets(o->places, o->places_count));
+    }
+}

@@ -1,0 +1,332 @@
+/* Writes the optional fields of orders, in the form that the cluster's feature level allows. */
+#include "policy/tx/orders/field_changes.h"
+
+#include "base/json.h"
+#include "base/json_read.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/orders/order_changes.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+struct span fields_built(lua_State *L, const struct buf *b)
+{
+    if (b->failed) {
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the order's details");
+    }
+    return buf_span(b);
+}
+
+/* Copies bytes into a Lua string, so that the scratch buffer can be reused. [-0, +1] */
+static struct span push_copy(lua_State *L, struct span bytes)
+{
+    vm_push_span(L, bytes);
+    return vm_to_span(L, -1);
+}
+
+/* Returns the VM's scratch buffer after emptying it. */
+static struct buf *empty_scratch(lua_State *L)
+{
+    buf_clear(&vm_of(L)->scratch);
+    return &vm_of(L)->scratch;
+}
+
+/* ---- Notes, below feature level 3 ---- */
+
+/* Rejects a patch with a field that a note cannot hold. */
+static void check_fits_in_note(lua_State *L, struct span patch)
+{
+    for (unsigned tag = ORDER_NOTE_LAST + 1; tag < ORDER_FIELDS_END; tag++) {
+        if (order_fields_find(patch, tag).len > 0) {
+            vm_rejectf(L, ERR_CONFLICT,
+                       "an order cannot store its %s while a node runs an older version",
+                       order_field_def(tag)->name);
+        }
+    }
+}
+
+/* Applies a patch to the order's note. */
+static void save_in_note(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
+{
+    int top = lua_gettop(L);
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct effect f = { .kind = EFFECT_KV_SET, .id = order_note_key(id, key) };
+    struct span note = SPAN_EMPTY;
+    struct buf *scratch = &vm_of(L)->scratch;
+    check_fits_in_note(L, patch);
+    patch = push_copy(L, patch);
+    bool exists = store_kv(vm_store(L), f.id, &note);
+    uint64_t noted_ms = exists ? order_note_parse(note, false, empty_scratch(L)) : 0;
+    struct span fields = exists ? push_copy(L, fields_built(L, scratch)) : SPAN_EMPTY;
+    order_fields_merge(empty_scratch(L), fields, patch);
+    fields = push_copy(L, fields_built(L, scratch));
+    order_note_put(empty_scratch(L), fields, booked_ms != 0 ? booked_ms : noted_ms);
+    f.text = fields_built(L, scratch);
+    if (exists || f.text.len > 0) {
+        do_effect(L, &f);
+    }
+    lua_settop(L, top);
+}
+
+void notes_copy(lua_State *L, struct span from, struct span to)
+{
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct span note;
+    if (store_kv(vm_store(L), order_note_key(from, key), &note)) {
+        struct effect f = { .kind = EFFECT_KV_SET, .id = order_note_key(to, key), .text = note };
+        do_effect(L, &f);
+        field_save(L, to, ORDER_REFUNDS, SPAN_EMPTY); /* Refunds stay with the original order. */
+    }
+}
+
+void notes_drop(lua_State *L, struct span id)
+{
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct span value;
+    struct effect f = { .kind = EFFECT_KV_SET, .id = order_note_key(id, key) };
+    if (store_kv(vm_store(L), f.id, &value)) {
+        do_effect(L, &f);
+    }
+}
+
+/* Returns the migrated order whose note would have this key, or NULL. */
+static const struct order *typed_order_of_key(lua_State *L, struct span key)
+{
+    size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
+    if (key.len <= prefix || memcmp(key.data, ORDER_NOTE_PREFIX, prefix) != 0) {
+        return NULL;
+    }
+    const struct order *o =
+        store_order(vm_store(L), span_make(key.data + prefix, key.len - prefix));
+    return o != NULL && order_typed(o) ? o : NULL;
+}
+
+bool note_push_emulated(lua_State *L, struct span key)
+{
+    const struct order *o = typed_order_of_key(L, key);
+    if (o == NULL) {
+        return false;
+    }
+    /* A note has the booking time only if the order has changed since then. */
+    order_note_put(empty_scratch(L), order_fields(o),
+                   o->booked_ms != o->changed_ms ? o->booked_ms : 0);
+    struct span note = push_copy(L, fields_built(L, &vm_of(L)->scratch));
+    if (note.len > 0) {
+        lua_json_decode(L, note);
+    } else {
+        lua_pushnil(L);
+    }
+    lua_remove(L, -2);
+    return true;
+}
+
+bool note_set_emulated(lua_State *L, struct span key, struct span json)
+{
+    const struct order *o = typed_order_of_key(L, key);
+    if (o != NULL) {
+        uint64_t booked_ms = order_note_parse(json, true, empty_scratch(L));
+        fields_save(L, order_id(o), fields_built(L, &vm_of(L)->scratch), booked_ms);
+    }
+    return o != NULL;
+}
+
+/* ---- Writing fields ---- */
+
+void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
+{
+    if (!fields_are_typed(L)) {
+        save_in_note(L, id, patch, booked_ms);
+        return;
+    }
+    struct effect f = {
+        .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = patch, .time_ms = booked_ms
+    };
+    do_effect(L, &f);
+}
+
+void field_save(lua_State *L, struct span id, enum order_field tag, struct span value)
+{
+    if (span_eq(value, store_order_field(vm_store(L), vm_order(L, id), tag))) {
+        return;
+    }
+    value = push_copy(L, value);
+    struct buf *patch = empty_scratch(L);
+    buf_put_u8(patch, (uint8_t)tag);
+    buf_put_span(patch, value);
+    fields_save(L, id, fields_built(L, patch), 0);
+    lua_pop(L, 1);
+}
+
+void charges_save(lua_State *L, struct span id, const struct charges *c)
+{
+    charges_put(empty_scratch(L), c);
+    field_save(L, id, ORDER_CHARGES, fields_built(L, &vm_of(L)->scratch));
+}
+
+/* ---- Takes and reseats ---- */
+
+/* Ends a field. An empty one is removed from the patch unless it must delete an existing field. */
+static void end_field(struct buf *patch, size_t start, bool deletes)
+{
+    if (patch->len == start && !deletes && !patch->failed) {
+        patch->len -= 2; /* The tag and the length. */
+    } else {
+        order_field_end(patch, start);
+    }
+}
+
+/* Appends the field that holds the data of each place. Adjacent places with equal data share a
+ * run. */
+static void put_ticket_data(struct buf *patch, const struct places *places)
+{
+    size_t field = order_field_begin(patch, ORDER_TICKET_DATA);
+    struct buf row = BUF_INIT;
+    for (uint32_t first = 0, end = 0; first < places->count; first = end) {
+        struct span data = places->data[first];
+        while (end < places->count && span_eq(places->data[end], data)) {
+            end++;
+        }
+        buf_clear(&row);
+        if (data.len > 0) {
+            order_row_put(&row, ORDER_TICKET_DATA, &(struct order_row){ .text = { data } });
+        }
+        patch->failed |= row.failed;
+        buf_put_varint(patch, places_tickets(places->place + first, end - first));
+        buf_put_span(patch, buf_span(&row));
+    }
+    buf_free(&row);
+    order_field_end(patch, field);
+}
+
+void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
+{
+    bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
+    int top = lua_gettop(L);
+    /* A late confirmation is a new sale, so it replaces the charges and codes of the expired hold. */
+    struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
+    struct buf *patch = empty_scratch(L);
+    if (sale->charges != NULL || f->late) {
+        size_t start = order_field_begin(patch, ORDER_CHARGES);
+        if (sale->charges != NULL) {
+            charges_put(patch, sale->charges);
+        }
+        end_field(patch, start, !is_new);
+    }
+    if (codes.len > 0 || f->late) {
+        buf_put_u8(patch, ORDER_CODES);
+        buf_put_span(patch, codes);
+    }
+    if (typed && is_new && f->text.len > 0) {
+        (void)order_put_guest_contact(patch, f->customer, f->text);
+    }
+    /* The store rejects too many tickets with a better message than malformed fields would get. */
+    if (typed && sale->places->data != NULL &&
+        places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
+        put_ticket_data(patch, sale->places);
+    }
+    struct span fields = fields_built(L, patch);
+    f->typed = typed;
+    f->fields = typed ? fields : SPAN_EMPTY;
+    do_effect(L, f);
+    if (!typed && fields.len > 0) {
+        save_in_note(L, f->id, fields, 0);
+    }
+    lua_settop(L, top);
+}
+
+/* The passes in which the places after a reseat are matched with those before it. */
+enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
+
+/* Returns whether place i of `after` may continue place k of `before` in this pass. */
+static bool continues(const struct places *after, uint32_t i, const struct places *before,
+                      uint32_t k, enum data_pass pass)
+{
+    const struct place *a = &after->place[i], *b = &before->place[k];
+    bool same = a->event == b->event && a->number == b->number;
+    switch (pass) {
+    case OWN_DATA: return after->data[i].len > 0 && span_eq(after->data[i], before->data[k]);
+    case SAME_PLACE_AND_TYPE: return same && span_eq(after->type[i], before->type[k]);
+    case SAME_PLACE: return same;
+    default: return true;
+    }
+}
+
+void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
+{
+    if (before->data == NULL) {
+        lua_pushnil(L);
+        return;
+    }
+    size_t counts = (size_t)after->count + before->count;
+    struct span *data =
+        lua_newuserdatauv(L, after->count * sizeof *data + counts * sizeof(uint32_t), 0);
+    /* The number of tickets of each place that have not been matched yet. */
+    uint32_t *open = (uint32_t *)(data + after->count), *left = open + after->count;
+    for (uint32_t i = 0; i < after->count; i++) {
+        data[i] = place_data(after, i);
+        open[i] = after->place[i].count;
+    }
+    for (uint32_t k = 0; k < before->count; k++) {
+        left[k] = before->place[k].count;
+    }
+    after->data = data;
+    for (enum data_pass pass = OWN_DATA; pass < DATA_PASSES; pass++) {
+        for (uint32_t i = 0; i < after->count; i++) {
+            for (uint32_t k = 0; k < before->count && open[i] > 0; k++) {
+                if (left[k] > 0 && continues(after, i, before, k, pass)) {
+                    uint32_t count = open[i] < left[k] ? open[i] : left[k];
+                    open[i] -= count;
+                    left[k] -= count;
+                    data[i] = data[i].len > 0 ? data[i] : before->data[k];
+                }
+            }
+        }
+    }
+}
+
+/* ---- Giving an order away ---- */
+
+static bool is_contact_member(struct span name)
+{
+    const struct order_column *column = order_field_def(ORDER_CONTACT)->columns;
+    while (column->name != NULL && !span_is(name, column->name)) {
+        column++;
+    }
+    return column->name != NULL || span_is(name, "consent");
+}
+
+/* Appends a JSON object without the members that hold contact details, or nothing if it has no
+ * others. */
+static void put_without_contact(struct buf *out, struct span object)
+{
+    struct json_scan scan;
+    json_scan_init(&scan, object);
+    bool more = json_next(&scan) == JSON_OBJECT;
+    while (more && json_next(&scan) == JSON_KEY) {
+        size_t start = out->len;
+        bool is_kept = !is_contact_member(scan.text);
+        buf_put_u8(out, start == 0 ? '{' : ',');
+        json_put_string(out, scan.text);
+        buf_put_u8(out, ':');
+        const char *from = scan.p;
+        struct span value = SPAN_EMPTY;
+        more = json_skip(&scan, json_next(&scan), from, &value);
+        buf_put(out, value.data, value.len);
+        out->len = more && is_kept ? out->len : start;
+    }
+    buf_put_str(out, out->len > 0 ? "}" : "");
+    json_scan_free(&scan);
+}
+
+void give_apply(lua_State *L, const struct effect *f)
+{
+    const struct order *o = vm_order(L, f->id);
+    bool has_contact =
+        order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o));
+    do_effect(L, f);
+    if (has_contact) {
+        put_without_contact(empty_scratch(L), order_metadata(vm_order(L, f->id)));
+        struct effect amend = { .kind = EFFECT_AMEND, .id = f->id, .set = SET_METADATA };
+        amend.text = fields_built(L, &vm_of(L)->scratch);
+        do_effect(L, &amend);
+    }
+}

@@ -1,0 +1,115 @@
+/* Records an order's booking time and refunds. */
+#include "base/json.h"
+#include "base/json_read.h"
+#include "policy/objects/orders/order_lines.h"
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/order_changes.h"
+#include "policy/vm/vm_values.h"
+
+/* These limits bound the size of the field, because a cancellation must never fail. Further seats
+ * are not listed, and further refunds are merged into the last one. */
+#define SEATS_LISTED_MAX 100
+#define REFUNDS_MAX      200
+
+void purchase_save_booking_time(lua_State *L, struct span id)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    if (o != NULL && o->status == ORDER_BOOKED && o->changed_ms != vm_of(L)->now_ms &&
+        !fields_are_typed(L) && store_order_booked_ms(vm_store(L), o) == o->changed_ms) {
+        fields_save(L, id, SPAN_EMPTY, o->changed_ms);
+    }
+}
+
+struct refundable purchase_value(lua_State *L, const struct order *o)
+{
+    const struct store *s = vm_store(L);
+    uint64_t booked_ms = o->status == ORDER_BOOKED ? store_order_booked_ms(s, o) : 0;
+    return (struct refundable){ booked_ms, o->price, order_refund(s, o) };
+}
+
+/* Pushes and returns the places as a JSON list of {event=, seat=, ...}. [-0, +1] */
+static struct span push_seats_json(lua_State *L, const struct places *removed)
+{
+    struct buf *out = &vm_of(L)->scratch;
+    buf_clear(out);
+    buf_put_u8(out, '[');
+    for (uint32_t i = 0; i < removed->count; i++) {
+        const struct place *p = &removed->place[i];
+        const struct event *ev = vm_event(L, p->event);
+        json_put_comma(out);
+        buf_put_u8(out, '{');
+        if (p->number & PLACE_AREA) {
+            json_field_int(out, "count", p->count);
+        }
+        json_field_string(out, "event", ev->id);
+        json_field_string(out, "seat", place_label(ev, p->number));
+        if (removed->type[i].len > 0) {
+            json_field_string(out, "type", removed->type[i]);
+        }
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, ']');
+    vm_push_span(L, fields_built(L, out));
+    return vm_to_span(L, -1);
+}
+
+/* Returns the number of objects in the JSON list of a refund's seats. */
+static uint32_t count_seats(struct span list)
+{
+    struct json_scan scan;
+    uint32_t count = 0;
+    json_scan_init(&scan, list);
+    for (enum json_token t; (t = json_next(&scan)) != JSON_DONE && t != JSON_FAILED;) {
+        count += t == JSON_OBJECT;
+    }
+    json_scan_free(&scan);
+    return count;
+}
+
+/* Appends the `earlier` refunds and a new one, which lists `seats` seats. */
+static void put_refunds(struct buf *out, struct span earlier, struct order_row *refund,
+                        uint32_t seats)
+{
+    struct order_row row;
+    for (uint32_t n = 1; order_row_next(ORDER_REFUNDS, &earlier, &row); n++) {
+        if (n >= REFUNDS_MAX) {
+            refund->number[REFUND_PRICE] += row.number[REFUND_PRICE];
+            refund->number[REFUND_KEPT] += row.number[REFUND_KEPT];
+            refund->text[REFUND_SEATS] = SPAN_EMPTY;
+        } else {
+            seats += count_seats(row.text[REFUND_SEATS]);
+            order_row_put(out, ORDER_REFUNDS, &row);
+        }
+    }
+    if (seats > SEATS_LISTED_MAX) {
+        refund->text[REFUND_SEATS] = SPAN_EMPTY;
+    }
+    order_row_put(out, ORDER_REFUNDS, refund);
+}
+
+void purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
+                          const struct places *removed)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    struct refundable now = { 0 };
+    if (order_live(o)) {
+        now = purchase_value(L, o);
+    }
+    int64_t refund = before->refund - now.refund, kept = before->price - now.price - refund;
+    if (before->booked_ms == 0 || (refund == 0 && kept == 0)) {
+        return;
+    }
+    int top = lua_gettop(L);
+    struct order_row row = { .number = { [REFUND_AT] = (int64_t)vm_of(L)->now_ms,
+                                         [REFUND_KEPT] = kept,
+                                         [REFUND_PRICE] = refund } };
+    row.text[REFUND_SEATS] = removed != NULL ? push_seats_json(L, removed) : SPAN_EMPTY;
+    struct buf *patch = &vm_of(L)->scratch;
+    buf_clear(patch);
+    size_t start = order_field_begin(patch, ORDER_REFUNDS);
+    put_refunds(patch, store_order_field(vm_store(L), o, ORDER_REFUNDS), &row,
+                removed != NULL ? removed->count : 0);
+    order_field_end(patch, start);
+    fields_save(L, id, fields_built(L, patch), before->booked_ms);
+    lua_settop(L, top);
+}

@@ -1,0 +1,242 @@
+/* The `tx` methods that read and write the optional fields of orders. field_values.h describes how
+ * the fields look in Lua. */
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "policy/objects/orders/field_values.h"
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/tx.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+/* The most bytes of a field that a script writes. */
+#define FIELD_BYTES_MAX (64 * 1024)
+
+/* Replaces the value on top of the stack with the contents of the scratch buffer, and returns that
+ * string. [-1, +1] */
+static struct span replace_with_scratch(lua_State *L)
+{
+    vm_push_span(L, fields_built(L, &vm_of(L)->scratch));
+    lua_replace(L, -2);
+    return vm_to_span(L, -1);
+}
+
+/* Reads the value on top of the stack into column i. The stack keeps its text alive. [-1, +1] */
+static void read_column(lua_State *L, const struct order_column *column, struct order_row *row,
+                        unsigned i)
+{
+    if (lua_isnil(L, -1)) {
+        return;
+    }
+    if (column->type == COLUMN_JSON) {
+        buf_clear(&vm_of(L)->scratch);
+        lua_json_encode(L, lua_gettop(L), &vm_of(L)->scratch, NULL);
+        row->text[i] = replace_with_scratch(L);
+    } else if (column->type == COLUMN_TEXT) {
+        row->text[i] = vm_check_span(L, -1, column->name);
+    } else {
+        row->number[i] = vm_check_integer(L, -1, column->name);
+    }
+}
+
+/* Raises an error if the table at `index` has a key that is not a column of the field. */
+static void check_column_names(lua_State *L, int index, const struct order_field_def *def)
+{
+    const char *names[ORDER_COLUMNS_MAX + 1];
+    for (unsigned i = 0; i <= ORDER_COLUMNS_MAX; i++) {
+        names[i] = def->columns[i].name;
+    }
+    vm_check_type(L, index, LUA_TTABLE, def->name);
+    lua_pushnil(L);
+    while (vm_fields_next(L, index, names, def->name) >= 0) {
+        lua_pop(L, 1);
+    }
+}
+
+/* Replaces the row on top of the stack with its encoding, and returns that. [-1, +1] */
+static struct span encode_row(lua_State *L, enum order_field tag)
+{
+    const struct order_field_def *def = order_field_def(tag);
+    struct order_row row = { 0 };
+    int value = lua_gettop(L);
+    luaL_checkstack(L, ORDER_COLUMNS_MAX + LUA_MINSTACK, NULL);
+    if (def->columns[1].name == NULL) {
+        read_column(L, &def->columns[0], &row, 0);
+    } else {
+        check_column_names(L, value, def);
+        for (unsigned i = 0; def->columns[i].name != NULL; i++) {
+            lua_pushstring(L, def->columns[i].name);
+            lua_rawget(L, value);
+            read_column(L, &def->columns[i], &row, i);
+        }
+    }
+    buf_clear(&vm_of(L)->scratch);
+    order_row_put(&vm_of(L)->scratch, tag, &row);
+    lua_settop(L, value);
+    return replace_with_scratch(L);
+}
+
+/* Returns whether the value at `index` is nil, false or an empty table. */
+static bool is_nothing(lua_State *L, int index)
+{
+    if (!lua_istable(L, index)) {
+        return !lua_toboolean(L, index);
+    }
+    index = lua_absindex(L, index);
+    lua_pushnil(L);
+    bool empty = lua_next(L, index) == 0;
+    lua_pop(L, empty ? 0 : 2);
+    return empty;
+}
+
+/* Raises BADARG unless every key of the table at `index` is the number of a ticket. */
+static void check_ticket_numbers(lua_State *L, int index, uint32_t tickets, const char *what)
+{
+    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
+        lua_Integer n = lua_isinteger(L, -2) ? lua_tointeger(L, -2) : 0;
+        if (n < 1 || n > tickets) {
+            vm_rejectf(L, ERR_BADARG, "%s must be a list with one element per ticket, at most %u",
+                       what, tickets);
+        }
+    }
+}
+
+/* Encodes the list at `index` into the scratch buffer, as a value of SHAPE_LIST or SHAPE_TICKETS.
+ * [-0, +2] */
+static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t tickets)
+{
+    const struct order_field_def *def = order_field_def(tag);
+    bool per_ticket = def->shape == SHAPE_TICKETS;
+    vm_check_type(L, index, LUA_TTABLE, def->name);
+    if (per_ticket) {
+        check_ticket_numbers(L, index, tickets, def->name);
+    }
+    size_t count = per_ticket ? tickets : lua_rawlen(L, index);
+    struct span *rows = lua_newuserdatauv(L, count * sizeof *rows, 0);
+    lua_newtable(L); /* Keeps the encoded rows alive. */
+    for (size_t i = 0; i < count; i++) {
+        lua_rawgeti(L, index, (lua_Integer)i + 1);
+        rows[i] = per_ticket && is_nothing(L, -1) ? SPAN_EMPTY : encode_row(L, tag);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    struct buf *out = &vm_of(L)->scratch;
+    buf_clear(out);
+    if (per_ticket) {
+        order_tickets_put(out, rows, tickets);
+    }
+    for (size_t i = 0; !per_ticket && i < count; i++) {
+        buf_put(out, rows[i].data, rows[i].len);
+    }
+}
+
+/* Pushes and returns the encoding of the value at `index`, for the order at index 2. [-0, +1] */
+static struct span push_encoded(lua_State *L, int index, enum order_field tag)
+{
+    const struct order *o = object_order(L, 2);
+    const struct order_field_def *def = order_field_def(tag);
+    int top = lua_gettop(L);
+    lua_pushvalue(L, index);
+    if (is_nothing(L, index)) {
+        return SPAN_EMPTY;
+    }
+    if (def->shape != SHAPE_ROW) {
+        encode_rows(L, index, tag, places_tickets(o->places, o->places_count));
+        lua_settop(L, top + 1);
+    }
+    struct span value = def->shape == SHAPE_ROW ? encode_row(L, tag) : replace_with_scratch(L);
+    if (value.len > FIELD_BYTES_MAX) {
+        vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes exceed the limit of %d", def->name, value.len,
+                   FIELD_BYTES_MAX);
+    }
+    return value;
+}
+
+/* Stores an encoded value in the order at index 2, and pushes the order. [-0, +1] */
+static void save_and_push_order(lua_State *L, enum order_field tag, struct span value)
+{
+    object_push_order(L, order_id(object_order(L, 2)));
+    const struct object *order = object_check(L, -1, OBJECT_ORDER);
+    field_save(L, span_make(order->id, order->id_len), tag, value);
+}
+
+/* Returns the tag of the field that the argument at `index` names. */
+static enum order_field check_field_name(lua_State *L, int index)
+{
+    struct span name = vm_check_span(L, index, "the field's name");
+    unsigned tag = ORDER_FIELDS_END - 1;
+    while (tag > 0 && (order_field_def(tag) == NULL || !span_is(name, order_field_def(tag)->name))) {
+        tag--;
+    }
+    luaL_argcheck(L, tag > 0, index, "orders have no such field");
+    return tag;
+}
+
+/* tx:order_field(order, name) returns the value of an optional field. */
+static int tx_order_field(lua_State *L)
+{
+    object_check_tx(L);
+    field_push(L, object_order(L, 2), check_field_name(L, 3));
+    return 1;
+}
+
+/* tx:set_order_field(order, name, value) replaces an optional field and returns the order. */
+static int tx_set_order_field(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, 4);
+    enum order_field tag = check_field_name(L, 3);
+    save_and_push_order(L, tag, push_encoded(L, 4, tag));
+    return 1;
+}
+
+/* tx:set_contact(order, {name=, email=, phone=, language=}|nil) replaces the contact details and
+ * returns the order. */
+static int tx_set_contact(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, 3);
+    struct span value = push_encoded(L, 3, ORDER_CONTACT), rest = value;
+    const struct order_column *columns = order_field_def(ORDER_CONTACT)->columns;
+    struct order_row row;
+    bool any = false;
+    (void)order_row_next(ORDER_CONTACT, &rest, &row);
+    for (unsigned i = 0; columns[i].name != NULL; i++) {
+        if (row.text[i].len > CONTACT_EMAIL_BYTES_MAX || !text_is_utf8(row.text[i])) {
+            vm_rejectf(L, ERR_BADARG, "contact: %s must be UTF-8 text of at most %d bytes",
+                       columns[i].name, CONTACT_EMAIL_BYTES_MAX);
+        }
+        any = any || row.text[i].len > 0;
+    }
+    save_and_push_order(L, ORDER_CONTACT, any ? value : SPAN_EMPTY);
+    return 1;
+}
+
+/* tx:set_answers(order, order_answers, ticket_answers) replaces the answers and returns the order.
+ * An argument that is nil leaves those answers unchanged. */
+static int tx_set_answers(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, 4);
+    if (!lua_isnil(L, 3)) {
+        vm_check_type(L, 3, LUA_TTABLE, "the order's answers");
+    }
+    /* Encode both first, so that an error in the second changes nothing. */
+    struct span answers = push_encoded(L, 3, ORDER_ANSWERS);
+    struct span ticket_answers = push_encoded(L, 4, ORDER_TICKET_ANSWERS);
+    if (!lua_isnil(L, 3)) {
+        save_and_push_order(L, ORDER_ANSWERS, answers);
+    }
+    if (!lua_isnil(L, 4)) {
+        save_and_push_order(L, ORDER_TICKET_ANSWERS, ticket_answers);
+    }
+    object_push_order(L, order_id(object_order(L, 2)));
+    return 1;
+}
+
+const luaL_Reg tx_field_methods[] = {
+    { "order_field", tx_order_field },
+    { "set_order_field", tx_set_order_field },
+    { "set_contact", tx_set_contact },
+    { "set_answers", tx_set_answers },
+    { NULL, NULL },
+};
