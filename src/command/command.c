@@ -106,6 +106,7 @@ void command_def_free(struct command_def *def)
     mem_free(def->summary);
     mem_free(def->example);
     mem_free(def->since);
+    mem_free(def->plugin);
     mem_free(def->description);
     mem_free(def->response);
     for (int code = 0; code < ERR_COUNT_; code++) {

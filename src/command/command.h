@@ -65,6 +65,7 @@ struct command_def {
     char *response;           /* A type expression; see lua/node/api/schema.lua. */
     char *errors[ERR_COUNT_]; /* For each error code, when the command returns it. */
     bool console_only;        /* The command needs a terminal, so OpenAPI omits it. */
+    char *plugin;             /* The plugin that defines the command, or NULL. */
     int kind, access, read;
     struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
@@ -82,14 +83,16 @@ bool command_option_reserved(struct span name);
  * same name and kind. registry_add() returns ERR_CONFLICT if the name belongs to a command of the
  * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid. A
  * built-in command that was added after the first release never conflicts: the user's command hides
- * it. */
+ * it. Neither does a plugin's command, which hides only built-in commands since 0.3.0. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
 int registry_add(struct registry *r, struct command_def *def /* owned on success */,
                  struct error *e);
 void registry_remove_kind(struct registry *r, int kind);
-/* Returns the command with this name or alias, ignoring case, or NULL. */
+/* The prefix that selects a built-in command even if another command has taken its name. */
+#define COMMAND_QUALIFIER "usher:"
+/* Returns the command with this name, alias or qualified name, ignoring case, or NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
 /* Like registry_find(), but returns NULL for a built-in command that a user's command may hide. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
@@ -140,6 +143,7 @@ struct call {
     size_t values_count;
     struct span request; /* The value of --request. It may be empty. */
     bool dry_run;
+    bool shadowed; /* `def` is a built-in command whose plain name belongs to another command. */
     uint64_t min_index; /* The value of --min-index, or 0. */
     int read;           /* enum command_read, after applying --local or --linearizable */
     bool any_age;       /* --local was given, so the read does not wait for the session's writes. */

@@ -456,7 +456,7 @@ static int reserve_memory(struct parse *p, size_t bytes)
     c->values = (struct call_value *)(void *)c->arena.data;
     p->options = c->values + p->values_cap;
     c->argv.len = 2;
-    put_word(p, span_of(p->def->name));
+    put_word(p, c->shadowed ? p->argv[0] : span_of(p->def->name));
     return 0;
 }
 
@@ -488,6 +488,8 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
     p.end = def->args_count > 0 ? def->args + def->args_count : def->args;
     out->def = def;
     out->read = def->read;
+    out->shadowed = memchr(argv[0].data, ':', argv[0].len) != NULL &&
+                    registry_find(r, span_of(def->name)) != def;
     error_clear(e);
     rc = reserve_memory(&p, bytes);
     if (rc == 0) {

@@ -3,8 +3,9 @@
  * when a node starts, a policy is deployed or scripts are reloaded, so every change rebuilds the
  * table.
  *
- * A built-in command that was added after the first release yields to a user's command with the
- * same name. It stays hidden at the end of the array, and reappears when the name is free again.
+ * Definitions that want the same name are ranked (enum rank). The losers stay hidden at the end of
+ * the array, and reappear when the name is free again. A built-in command that has lost its name
+ * can still be called as usher:NAME.
  *
  * Invariants:
  * 1. Every name and alias maps to exactly one definition.
@@ -22,9 +23,21 @@ struct registry_slot {
     const struct command_def *def; /* NULL if the slot is empty. */
 };
 
+/* A definition's claim to its names. A lower rank hides a higher one. */
+enum rank {
+    RANK_OWNER,  /* A user's command, or a built-in command of the first release. */
+    RANK_YIELDS, /* A built-in command from before plugins existed, or a user's copy of one. */
+    RANK_PLUGIN,
+    RANK_NEWEST, /* Any later built-in command. */
+    RANKS_COUNT
+};
+
 struct registered {
     struct command_def *def;
-    bool yields, hidden;
+    /* The built-in definition that `def` has replaced, if usher:NAME must still reach it. */
+    struct command_def *replaced;
+    enum rank rank;
+    bool hidden;
 };
 
 struct registry {
@@ -38,7 +51,14 @@ struct registry {
 
 /* Users could not take the names of the first release's commands, but they may have taken the name
  * of any later command before it existed. */
-#define FIRST_RELEASE "0.1.0"
+#define FIRST_RELEASE          "0.1.0"
+#define RELEASE_BEFORE_PLUGINS "0.2.0"
+
+static void free_entry(struct registered *entry)
+{
+    command_def_free(entry->def);
+    command_def_free(entry->replaced);
+}
 
 struct registry *registry_new(void) { return mem_zalloc(sizeof(struct registry)); }
 
@@ -48,7 +68,7 @@ void registry_free(struct registry *r)
         return;
     }
     for (size_t i = 0; i < r->count; i++) {
-        command_def_free(r->defs[i].def);
+        free_entry(&r->defs[i]);
     }
     mem_free(r->defs);
     mem_free(r->slots);
@@ -66,7 +86,7 @@ static size_t name_hash(struct span name)
     return h;
 }
 
-const struct command_def *registry_find(const struct registry *r, struct span name)
+static const struct command_def *find_visible(const struct registry *r, struct span name)
 {
     if (r->slots_count == 0) {
         return NULL;
@@ -80,21 +100,59 @@ const struct command_def *registry_find(const struct registry *r, struct span na
     return NULL;
 }
 
-/* Returns the position of the definition with the name and the kind of `def`, or r->count. */
-static size_t position_of(const struct registry *r, const struct command_def *def)
+/* Returns whether `def` is a built-in command whose name a user's command may have taken. */
+static bool is_later_builtin(const struct command_def *def)
 {
-    size_t at = 0;
-    while (at < r->count &&
-           (r->defs[at].def->kind != def->kind || strcmp(r->defs[at].def->name, def->name) != 0)) {
-        at++;
+    return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
+}
+
+/* Returns the built-in command that usher:NAME calls, or NULL. Nobody can take a name of the first
+ * release by accident, so a replacement of such a command is deliberate and is never bypassed. */
+static const struct command_def *find_builtin(const struct registry *r, struct span name)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const struct registered *entry = &r->defs[i];
+        const struct command_def *def = entry->replaced != NULL ? entry->replaced : entry->def;
+        if (def->plugin == NULL && def->since != NULL && text_ieq(span_of(def->name), name)) {
+            return is_later_builtin(def) ? def : entry->def;
+        }
     }
-    return at;
+    return NULL;
+}
+
+const struct command_def *registry_find(const struct registry *r, struct span name)
+{
+    const struct command_def *def = find_visible(r, name);
+    size_t n = strlen(COMMAND_QUALIFIER);
+    if (def == NULL && name.len > n &&
+        text_ieq(span_make(name.data, n), span_of(COMMAND_QUALIFIER))) {
+        return find_builtin(r, span_make(name.data + n, name.len - n));
+    }
+    return def;
+}
+
+/* Returns the position of the definition that `def` replaces, or r->count. Commands of plugins
+ * neither replace others nor are replaced. */
+static size_t position_replaced_by(const struct registry *r, const struct command_def *def)
+{
+    for (size_t at = 0; def->plugin == NULL && at < r->count; at++) {
+        const struct command_def *old = r->defs[at].def;
+        if (old->plugin == NULL && old->kind == def->kind && strcmp(old->name, def->name) == 0) {
+            return at;
+        }
+    }
+    return r->count;
 }
 
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
-    const struct command_def *def = registry_find(r, name);
-    return def != NULL && !r->defs[position_of(r, def)].yields ? def : NULL;
+    const struct command_def *def = find_visible(r, name);
+    for (size_t i = 0; def != NULL && i < r->count; i++) {
+        if (r->defs[i].def == def && r->defs[i].rank == RANK_OWNER) {
+            return def;
+        }
+    }
+    return NULL;
 }
 
 static void slot_put(struct registry *r, const char *name, const struct command_def *def)
@@ -151,9 +209,9 @@ static void show_unless_taken(struct registry *r, struct registered *one)
 static void slots_fill(struct registry *r)
 {
     r->visible_count = 0;
-    for (int yielding = 0; yielding <= 1; yielding++) {
+    for (enum rank rank = RANK_OWNER; rank < RANKS_COUNT; rank++) {
         for (size_t i = 0; i < r->count; i++) {
-            if (r->defs[i].yields == yielding) {
+            if (r->defs[i].rank == rank) {
                 show_unless_taken(r, &r->defs[i]);
             }
         }
@@ -198,29 +256,40 @@ static int check_names(const struct registry *r, const struct command_def *def, 
     return 0;
 }
 
-/* Returns whether `def` gives up its names to other commands. `replaced` may be NULL. A copy of a
- * built-in command in a policy has no `since`, so it behaves like the command that it replaces.
- * Aliases of its own show that the user wants these names. */
-static bool yields(const struct command_def *def, const struct registered *replaced)
+/* Returns the rank of `def`. `replaced` may be NULL. A copy of a built-in command in a policy has
+ * no `since`, so it yields like the command that it replaces. Aliases of its own show that the user
+ * wants these names. */
+static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
-    if (def->since != NULL) {
-        return strcmp(def->since, FIRST_RELEASE) != 0;
+    if (def->plugin != NULL) {
+        return RANK_PLUGIN;
     }
-    return replaced != NULL && replaced->yields && names_of(def) == 1;
+    if (is_later_builtin(def)) {
+        bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
+        return newest ? RANK_NEWEST : RANK_YIELDS;
+    }
+    bool copy = def->since == NULL && replaced != NULL && names_of(def) == 1;
+    return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
-/* Frees `old`. A replacement without a response type inherits that of `old`, so that the OpenAPI
- * document stays typed when a policy holds copies of built-in commands. Returns false if there is
- * no memory; then nothing has changed. */
-static bool retire(struct command_def *old, struct command_def *replacement)
+/* Makes `entry` take over from `old`. A replacement without a response type inherits that of `old`,
+ * so that the OpenAPI document stays typed when a policy holds copies of built-in commands. Returns
+ * false if there is no memory; then nothing has changed. */
+static bool take_over(struct registered *entry, const struct registered *old)
 {
-    if (replacement->response == NULL && old->response != NULL) {
-        replacement->response = mem_strndup(old->response, strlen(old->response));
-        if (replacement->response == NULL) {
+    const char *response = old->def->response;
+    if (entry->def->response == NULL && response != NULL) {
+        entry->def->response = mem_strndup(response, strlen(response));
+        if (entry->def->response == NULL) {
             return false;
         }
     }
-    command_def_free(old);
+    entry->replaced = old->replaced;
+    if (entry->replaced == NULL && old->def->since != NULL) {
+        entry->replaced = old->def;
+    } else {
+        command_def_free(old->def);
+    }
     return true;
 }
 
@@ -245,10 +314,10 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    size_t at = position_of(r, def);
+    size_t at = position_replaced_by(r, def);
     bool replaces = at < r->count;
-    struct registered entry = { .def = def, .yields = yields(def, replaces ? &r->defs[at] : NULL) };
-    rc = entry.yields ? 0 : check_names(r, def, e);
+    struct registered entry = { .def = def, .rank = rank_of(def, replaces ? &r->defs[at] : NULL) };
+    rc = entry.rank != RANK_OWNER ? 0 : check_names(r, def, e);
     if (rc != 0) {
         return rc;
     }
@@ -257,7 +326,7 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
         names += names_of(r->defs[i].def);
     }
     struct registry_slot *slots = slots_new(names, &slots_count);
-    if (slots == NULL || !reserve_entry(r) || (replaces && !retire(r->defs[at].def, def))) {
+    if (slots == NULL || !reserve_entry(r) || (replaces && !take_over(&entry, &r->defs[at]))) {
         mem_free(slots);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -276,7 +345,7 @@ void registry_remove_kind(struct registry *r, int kind)
     size_t kept = 0;
     for (size_t i = 0; i < r->count; i++) {
         if (r->defs[i].def->kind == kind) {
-            command_def_free(r->defs[i].def);
+            free_entry(&r->defs[i]);
         } else {
             r->defs[kept++] = r->defs[i];
         }

@@ -118,7 +118,8 @@ static bool is_name_char(char c)
  * not make it Lua. */
 static bool is_command(const struct scripts *s, struct span line)
 {
-    size_t n = 0;
+    size_t n = strlen(COMMAND_QUALIFIER);
+    n = line.len > n && memcmp(line.data, COMMAND_QUALIFIER, n) == 0 ? n : 0;
     while (n < line.len && is_name_char(line.data[n])) {
         n++;
     }

@@ -11,7 +11,8 @@
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    if (p->active.any_command) {
+    bool builtin = p->call != NULL && p->call->shadowed && name == p->call->def->name;
+    if (p->active.any_command && !builtin) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
         if (lua_getfield(L, -1, name) == LUA_TTABLE) {
             return;

@@ -1,0 +1,33 @@
+--- usher:NAME calls a built-in command even if a policy has taken its name.
+local test = require "usher.test"
+
+local POLICY = [[
+    local function own(name)
+        return command { name = name, group = "orders", kind = "transaction", access = "client", summary = "Ours",
+            args = { { "word", "string" } }, run = function(_, req) return { own = req.word } end }
+    end
+    return policy { commands = { own "give", own "cancel", own "greet" } }]]
+
+describe("a qualified command name", function()
+    local h
+    before_each(function() h = test.house { rows = { "A: ...." }, policy = POLICY } end)
+
+    it("reaches the built-in command whose name a policy has taken", function()
+        local order = h:grants "book 1 ann A1"
+        h:grants("give hello", { own = "hello" })
+        h:grants({ "usher:give", order.order, "bob" }, { customer = "bob" })
+        h:grants("give again", { own = "again" })
+    end)
+
+    it("reaches a built-in command whose name is free", function()
+        h:grants("usher:book 1 ann A1", { status = "booked" })
+    end)
+
+    it("does not bypass a policy's replacement of a command of the first release", function()
+        h:grants("usher:cancel hello", { own = "hello" })
+    end)
+
+    it("does not reach a policy's own command", function()
+        h:refuses("usher:greet hello", { code = "NOTFOUND" })
+    end)
+end)
