@@ -86,7 +86,7 @@ end
 
 -- Returns `value` with defaults filled in. A map becomes a list sorted by name, whose entries have a `name`.
 local function with_defaults(value_type, value)
-    if type(value) ~= "table" then return value end
+    if type(value) ~= "table" or not value_type.kind then return value end
     local out = {}
     if value_type.kind == "record" then
         for _, key in ipairs(value_type.keys) do

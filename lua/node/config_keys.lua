@@ -159,6 +159,31 @@ local webhook = types.record {
         default = WEBHOOK_EVENTS, default_text = "all", show_default = true, help = "The events to deliver." },
 }
 
+local secret_values = types.map(types.string, function(name) return name:find "^[%w_]+$" end,
+    'a secret needs a name of letters, digits and `_`: write token = env "SOME_VARIABLE"')
+
+-- Becomes a list of { name, value }. A secret whose variable is not set is left out, so that a node still starts and
+-- sells without it, and so that clients can use the profile. `doctor` reports the missing secret.
+local plugin_secrets = {
+    name = "table of named strings",
+    check = function(path, value)
+        local given, list = secret_values.check(path, value), {}
+        for _, name in ipairs(types.sorted_keys(given)) do
+            if not types.is_unset(given[name]) then list[#list + 1] = { name = name, value = given[name] } end
+        end
+        return list
+    end,
+}
+
+local plugin = types.record {
+    { "secrets", plugin_secrets, show = false,
+        help = "The values of the secrets that the plugin declares, such as `{ token = env \"CRM_TOKEN\" }`. If a "
+            .. "variable is not set, the node starts without that secret and `doctor` reports it." },
+    { "outgoing", types.list(outgoing_url), default_text = "all of `outgoing`",
+        show = function(list) return list and #list > 0 and list or nil end,
+        help = "The URLs that this plugin may request. The profile's own `outgoing` must allow them too." },
+}
+
 local function unless_empty(t) return t and next(t) and t or nil end
 
 ---@type ConfigKey[]
@@ -210,6 +235,9 @@ return {
     { "webhooks", types.map(webhook, function(name) return name:find "^[%w_-]+$" and #name <= 32 end,
         "a webhook needs a name of up to 32 letters, digits, `_` and `-`: write shop = { ... }"),
         shared = true, show = unless_empty, help = "The servers that are notified about orders and events." },
+    { "plugins", types.map(plugin, function(name) return name:find "^[%w_.-]+$" end,
+        "an entry needs the name of a plugin: write crm = { ... }"),
+        shared = true, show = unless_empty, help = "The secrets and the outgoing URLs of each plugin." },
     { "keep_ended", retention, shared = true, shown_as = "keep_ended_ms", default_text = '`"30d"`',
         help = "How long released, expired and cancelled orders are kept after their last change, such as `\"90d\"` "
             .. "or `\"12h\"`. Their ledger entries are kept forever." },

@@ -195,6 +195,22 @@
 /* The most scripts and console statements that may run at once on one node. */
 #define SCRIPT_TASKS_MAX          1000
 
+/* A plugin has its own Lua state and its own limits, so that it cannot starve other Lua code. */
+#define PLUGIN_MEMORY_BYTES_MAX   (64u * 1024 * 1024)
+#define PLUGIN_TASKS_MAX          1024
+/* Routes may use only some of the tasks, so that jobs and timers can still start. */
+#define PLUGIN_REQUESTS_MAX       512
+/* A larger response of a route must be a stream. */
+#define PLUGIN_RESPONSE_BYTES_MAX (8 * 1024 * 1024)
+/* The budget of one request, job, timer run or node command: about two seconds of computing. */
+#define PLUGIN_INSTRUCTIONS_MAX   200000000ull
+/* A plugin that keeps computing gets one part in this many of the event loop's time. */
+#define PLUGIN_CPU_DIVISOR        4
+/* The CPU time that a plugin may use at once after it was idle. */
+#define PLUGIN_CPU_BURST_NS       (10ull * 1000 * 1000)
+/* How long code that cannot be interrupted, such as a sort callback, may block the event loop. */
+#define PLUGIN_BLOCKING_MS_MAX    100
+
 /* ---- Client connections (src/net) ---- */
 /* The most connections per protocol: enough for 10,000 people watching a sale, plus other
  * clients. */

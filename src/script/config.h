@@ -69,6 +69,19 @@ struct config_outgoing {
     size_t webhooks_count;
 };
 
+struct config_secret {
+    char *name, *value;
+};
+
+/* What the profile gives to one plugin. */
+struct config_plugin {
+    char *name;
+    struct config_secret *secrets;
+    size_t secrets_count;
+    bool narrowed;   /* Whether `outgoing` was given. If not, the profile's own list applies. */
+    char **outgoing; /* The URLs that the plugin may request. */
+};
+
 struct config {
     char *file;    /* The path that was read. */
     char *profile; /* The profile's name. */
@@ -81,6 +94,8 @@ struct config {
     struct config_web web;
     struct config_tls tls;
     struct config_outgoing outgoing;
+    struct config_plugin *plugins; /* Sorted by name. */
+    size_t plugins_count;
     uint64_t election_timeout_ms;
     uint64_t snapshot_bytes; /* 0 if the threshold follows the size of the last snapshot. */
     uint64_t keep_ended_ms;  /* 0 for the default. */

@@ -62,6 +62,22 @@ static const struct config_field webhook_fields[] = {
     { 0 },
 };
 
+static const struct config_field secret_fields[] = {
+    { FIELD(config_secret, "name", STRING, name) },
+    { FIELD(config_secret, "value", STRING, value) },
+    { 0 },
+};
+
+static const struct config_field plugin_fields[] = {
+    { FIELD(config_plugin, "name", STRING, name) },
+    { FIELD(config_plugin, "secrets", RECORDS, secrets),
+      .count_offset = offsetof(struct config_plugin, secrets_count), .fields = secret_fields,
+      .record_bytes = sizeof(struct config_secret) },
+    { FIELD(config_plugin, "outgoing", PRESENT, narrowed) },
+    { FIELD(config_plugin, "outgoing", STRINGS, outgoing) },
+    { 0 },
+};
+
 static const struct config_field profile_fields[] = {
     { FIELD(config, "file", STRING, file) },
     { FIELD(config, "profile", STRING, profile) },
@@ -100,6 +116,7 @@ static const struct config_field profile_fields[] = {
     { RECORDS("users", users, config_user, user_fields) },
     { RECORDS("outgoing", outgoing.addresses, config_address, address_fields) },
     { RECORDS("webhooks", outgoing.webhooks, config_webhook, webhook_fields) },
+    { RECORDS("plugins", plugins, config_plugin, plugin_fields) },
     { 0 },
 };
 

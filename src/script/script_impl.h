@@ -11,6 +11,7 @@
 #include "script/http_call.h"
 #include "script/script.h"
 
+struct plugin_instance;
 struct vm;
 
 struct scripts {
@@ -36,6 +37,9 @@ struct scripts {
 
     struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */
     QUEUE(struct task) run_queue; /* The READY tasks. */
+    QUEUE(struct task) throttled; /* READY tasks whose plugin has used up its share of time. */
+    struct env_timer *unthrottle; /* Moves those tasks back to the run queue. */
+    size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
     bool halting;                 /* No new task may start. */
@@ -53,6 +57,7 @@ struct scripts {
     /* Callbacks into submodules that tasks/ may not include. scripts.c sets them. */
     lua_CFunction push_host;              /* [-0, +1] Pushes the `host` table for a new VM. */
     void (*free_handlers)(struct vm *vm); /* Called when a VM is closed. */
+    void (*free_plugin)(struct plugin_instance *p); /* Called when a plugin's VM is closed. */
 };
 
 static inline void schedule_tasks(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }

@@ -81,10 +81,12 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->free_handlers = hooks_free_vm;
     s->hooks = hook_state_new();
     s->turn = task_scheduler_timer(s);
+    s->unthrottle = task_unthrottle_timer(s);
     s->tick = s->env->ops->timer_new(s->env, on_tick, s);
     s->out = file_queue_new(s, s->dir, o->file_bytes_max);
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||
-        s->hooks == NULL || s->turn == NULL || s->tick == NULL || s->out == NULL) {
+        s->hooks == NULL || s->turn == NULL || s->unthrottle == NULL || s->tick == NULL ||
+        s->out == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     return 0;
@@ -125,6 +127,9 @@ void scripts_free(struct scripts *s)
     vm_sweep(s, true);
     if (s->turn != NULL) {
         s->env->ops->timer_free(s->turn);
+    }
+    if (s->unthrottle != NULL) {
+        s->env->ops->timer_free(s->unthrottle);
     }
     if (s->tick != NULL) {
         s->env->ops->timer_free(s->tick);

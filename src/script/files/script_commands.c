@@ -145,7 +145,7 @@ static int build_command(lua_State *L)
     lua_remove(L, -2);
     lua_getfield(L, -1, "run");
     lua_remove(L, -2);
-    push_context(L, &t->user);
+    push_context(L, &t->node_request->user);
     /* The command can pass this request ID to the commands that it calls. */
     if (t->node_call->request.len > 0) {
         lua_pushlstring(L, t->node_call->request.data, t->node_call->request.len);

@@ -147,6 +147,9 @@ static void vm_free(struct vm *vm)
     }
     mem_free(vm->defs);
     sandbox_close(&vm->sandbox);
+    if (vm->plugin != NULL) {
+        vm->scripts->free_plugin(vm->plugin);
+    }
     buf_free(&vm->scratch);
     mem_free(vm->name);
     mem_free(vm);
@@ -156,7 +159,7 @@ size_t vm_memory_total(const struct scripts *s)
 {
     size_t sum = 0;
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
-        sum += vm->sandbox.memory_bytes;
+        sum += vm->kind != VM_PLUGIN ? vm->sandbox.memory_bytes : 0;
     }
     return sum;
 }
@@ -164,6 +167,10 @@ size_t vm_memory_total(const struct scripts *s)
 void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
+    if (vm->kind == VM_PLUGIN) {
+        vm->sandbox.memory_max = PLUGIN_MEMORY_BYTES_MAX;
+        return;
+    }
     size_t all = vm_memory_total(s);
     size_t left = all < SCRIPTS_MEMORY_BYTES_MAX ? SCRIPTS_MEMORY_BYTES_MAX - all : 0;
     size_t own = vm->sandbox.memory_bytes;
@@ -179,6 +186,7 @@ struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct
     }
     vm->scripts = s;
     vm->kind = kind;
+    vm->user = &s->user;
     vm->name = mem_strndup(name, strlen(name));
     if (vm->name == NULL || sandbox_open(&vm->sandbox, s->memory_max, e) != 0) {
         (void)error_set(e, ERR_NOMEM, "out of memory");
@@ -208,11 +216,25 @@ void vm_sweep(struct scripts *s, bool all)
     s->sweep = false;
     for (struct vm **at = &s->vms; *at != NULL;) {
         struct vm *vm = *at;
-        if (all || (vm->retired && vm->tasks == 0)) {
+        if (all || (vm->retired && vm->tasks == 0 && vm->pins == 0)) {
             *at = vm->next;
             vm_free(vm);
         } else {
             at = &vm->next;
+        }
+    }
+}
+
+void vm_redact(const struct vm *vm, char *text, size_t len)
+{
+    const size_t shortest = 8; /* A shorter value would also match ordinary text. */
+    for (size_t i = 0; vm->profile != NULL && i < vm->profile->secrets_count && len > 0; i++) {
+        const char *secret = vm->profile->secrets[i].value;
+        size_t n = strlen(secret);
+        char *at = text;
+        while (n >= shortest && (at = memmem(at, len - (size_t)(at - text), secret, n)) != NULL) {
+            memset(at, '*', n);
+            at += n;
         }
     }
 }

@@ -1,15 +1,17 @@
 /* A VM is a sandboxed Lua state with its own memory limit. The built-in node commands share one VM,
- * and every node script and session has its own. Memory is therefore accounted per script and freed
- * all at once, and a reload simply swaps VMs. */
+ * and every node script, plugin and session has its own. Memory is therefore accounted per script
+ * and freed all at once, and a reload simply swaps VMs. */
 #ifndef USHER_SCRIPT_VM_H
 #define USHER_SCRIPT_VM_H
 
 #include "sandbox/sandbox.h"
+#include "script/config.h"
 #include "script/script_impl.h"
 
-enum vm_kind { VM_SHIPPED, VM_SCRIPT, VM_SESSION };
+enum vm_kind { VM_SHIPPED, VM_SCRIPT, VM_SESSION, VM_PLUGIN };
 
 struct handler;
+struct plugin_instance;
 
 struct vm {
     struct sandbox sandbox; /* Must be the first member; script_vm() relies on that. */
@@ -29,6 +31,15 @@ struct vm {
     char last_error[ERROR_MESSAGE_BYTES];
     /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
     struct buf scratch;
+    /* The user of its handlers. A plugin's tasks always run as this user, plugin:NAME. */
+    const struct policy_user *user;
+
+    /* The remaining members are zero unless the kind is VM_PLUGIN. `name` is the plugin's name. */
+    struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
+    const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
+    size_t pins;          /* Requests that keep the VM open, although they may have no task. */
+    uint64_t cpu_paid_ns; /* The monotonic time by which it has waited for the CPU time it used. */
+    bool exhausted;       /* A task has failed at the memory limit. */
 };
 
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);
@@ -42,6 +53,9 @@ int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
  * nearly used up. Call it before each time slice. */
 void vm_update_memory_limit(struct vm *vm);
 size_t vm_memory_total(const struct scripts *s);
+/* Overwrites each occurrence of one of the plugin's secrets with asterisks. Lua code cannot read a
+ * secret, but a remote host may send it back. */
+void vm_redact(const struct vm *vm, char *text, size_t len);
 /* [-0, +1] Pushes the script runtime's function `name`. MAY_RAISE */
 void push_runtime(lua_State *L, const char *name);
 

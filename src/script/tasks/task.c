@@ -1,7 +1,10 @@
 /* Schedules tasks, which are coroutines that run in time slices. task.h lists their states.
  *
  * A timer serves the run queue. Each ready task gets at most one slice per event loop iteration, so
- * the node's other work runs between a task's slices. */
+ * the node's other work runs between a task's slices.
+ *
+ * The tasks of a plugin also share an allowance of CPU time. When it is used up, they wait in the
+ * throttled queue, so any number of looping tasks delays other work no more than one does. */
 #define LOG_MODULE "script"
 #include "script/tasks/task.h"
 
@@ -32,20 +35,17 @@ static void make_ready(struct task *t)
 
 static void on_timer(void *arg) { task_wake(arg); }
 
-static bool below_task_limit(const struct scripts *s)
+static bool below_task_limit(const struct vm *vm)
 {
-    size_t n = 0;
-    for (const struct task *t = s->tasks; t != NULL; t = t->next) {
-        n++;
-    }
-    return n < SCRIPT_TASKS_MAX;
+    return vm->kind == VM_PLUGIN ? vm->tasks < PLUGIN_TASKS_MAX
+                                 : vm->scripts->script_tasks < SCRIPT_TASKS_MAX;
 }
 
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user)
 {
     struct scripts *s = vm->scripts;
-    struct task *t = !s->halting && below_task_limit(s) ? mem_zalloc(sizeof *t) : NULL;
+    struct task *t = !s->halting && below_task_limit(vm) ? mem_zalloc(sizeof *t) : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -55,12 +55,13 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
     t->started_ms = s->env->ops->mono_ms(s->env);
     (void)snprintf(t->name, sizeof t->name, "%s", name);
     t->state = TASK_BLOCKED;
-    t->budget = s->instructions_max;
-    t->user = *user;
+    t->budget = vm->kind == VM_PLUGIN ? PLUGIN_INSTRUCTIONS_MAX : s->instructions_max;
+    t->user = vm->kind == VM_PLUGIN ? *vm->user : *user;
     t->timer = s->env->ops->timer_new(s->env, on_timer, t);
     t->ref = LUA_NOREF;
     LIST_PUSH(&s->tasks, t);
     vm->tasks++;
+    s->script_tasks += vm->kind != VM_PLUGIN;
     return t;
 }
 
@@ -69,7 +70,9 @@ void task_drop(struct task *t)
     struct vm *vm = t->vm;
     struct scripts *s = vm->scripts;
     ASSERT(s->running != t);
-    if (t->state == TASK_READY) {
+    if (t->throttled) {
+        QUEUE_REMOVE(&s->throttled, t, queue_next);
+    } else if (t->state == TASK_READY) {
         QUEUE_REMOVE(&s->run_queue, t, queue_next);
     }
     if (t->await != NULL) {
@@ -97,6 +100,7 @@ void task_drop(struct task *t)
     luaL_unref(vm->sandbox.L, LUA_REGISTRYINDEX, t->ref);
     ASSERT(vm->tasks > 0);
     vm->tasks--;
+    s->script_tasks -= vm->kind != VM_PLUGIN;
     /* Close the VM later, because the caller may still be using its Lua state. */
     if (vm->retired && vm->tasks == 0) {
         s->sweep = true;
@@ -129,7 +133,14 @@ static void note_error(struct vm *vm, const struct error *e)
 
 static void finish_task(struct task *t, int status, const struct error *e, struct span traceback)
 {
+    struct error redacted;
     t->state = TASK_DONE;
+    if (e != NULL && t->vm->kind == VM_PLUGIN) {
+        redacted = *e;
+        vm_redact(t->vm, redacted.message, strlen(redacted.message));
+        vm_redact(t->vm, redacted.hint, strlen(redacted.hint));
+        e = &redacted;
+    }
     if (status != 0 && e != NULL && e->code != 0 && t->session == NULL) {
         note_error(t->vm, e);
     }
@@ -290,7 +301,14 @@ static void finish_raised(struct task *t)
     struct error e;
     lua_State *L = t->vm->sandbox.L;
     bool refused = lua_istable(t->co, -1);
+    bool no_memory = t->vm->sandbox.no_memory;
     describe_raised(t, &e);
+    if (no_memory && t->vm->kind == VM_PLUGIN) {
+        const char *at = t->vm->sandbox.high_memory_at;
+        (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
+                        at[0] != 0 ? at : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
+        t->vm->exhausted = true;
+    }
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
     const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK && !refused ? lua_tostring(L, -1) : NULL;
@@ -333,7 +351,8 @@ static void finish_slice(struct task *t, int rc, int results)
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) {
-        (void)error_set(&e, ERR_LIMIT, "%s: the script exceeded its instruction budget", sb->where);
+        (void)error_set(&e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", sb->where,
+                        t->vm->kind == VM_PLUGIN ? "plugin" : "script");
         finish_error(t, &e);
     } else if (rc == LUA_YIELD) {
         lua_pop(t->co, results);
@@ -346,6 +365,67 @@ static void finish_slice(struct task *t, int rc, int results)
     } else {
         finish_raised(t);
     }
+}
+
+/* The sandbox measures CPU time only in slices of some length, so shorter ones are estimated. */
+#define SLICE_OVERHEAD_NS 5000
+#define INSTRUCTION_NS    2
+/* This much of a task's first slice is free, because any request costs the node about as much. */
+#define FREE_START_NS     50000
+
+/* Charges the slice that has just ended to the allowance of the task's plugin. */
+static void charge_slice(const struct task *t)
+{
+    struct vm *vm = t->vm;
+    const struct sandbox *sb = &vm->sandbox;
+    uint64_t measured = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
+    uint64_t counted = sb->spent * INSTRUCTION_NS;
+    uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
+    uint64_t free = t->resumed ? 0 : FREE_START_NS;
+    if (cost > free) {
+        uint64_t now = vm->scripts->env->ops->mono_ns(vm->scripts->env);
+        uint64_t from = vm->cpu_paid_ns > now ? vm->cpu_paid_ns : now;
+        vm->cpu_paid_ns = from + (cost - free) * PLUGIN_CPU_DIVISOR;
+    }
+}
+
+/* Returns whether the task must wait for its plugin's allowance. A new task may overdraw it
+ * further, so that a plugin's short requests do not wait behind its long computations. */
+static bool must_wait(const struct task *t)
+{
+    const struct vm *vm = t->vm;
+    if (vm->cpu_paid_ns == 0 || t->ending || t->failed_early) {
+        return false;
+    }
+    uint64_t credit = PLUGIN_CPU_BURST_NS * PLUGIN_CPU_DIVISOR * (t->resumed ? 1 : 2);
+    return vm->cpu_paid_ns > vm->scripts->env->ops->mono_ns(vm->scripts->env) + credit;
+}
+
+static void throttle(struct task *t)
+{
+    struct scripts *s = t->vm->scripts;
+    if (s->throttled.first == NULL) {
+        s->env->ops->timer_start(s->unthrottle, 1);
+    }
+    t->throttled = true;
+    QUEUE_PUSH(&s->throttled, t, queue_next);
+}
+
+/* Returns the throttled tasks to the run queue, where their allowance is checked again. */
+static void unthrottle_tasks(void *arg)
+{
+    struct scripts *s = arg;
+    while (s->throttled.first != NULL) {
+        struct task *t = s->throttled.first;
+        QUEUE_POP(&s->throttled, queue_next);
+        t->throttled = false;
+        make_ready(t);
+    }
+}
+
+struct env_timer *task_unthrottle_timer(struct scripts *s)
+{
+    return s->env->ops->timer_new(s->env, unthrottle_tasks, s);
 }
 
 static void run_slice(struct task *t)
@@ -373,7 +453,20 @@ static void run_slice(struct task *t)
     int rc = lua_resume(t->co, NULL, t->args, &results);
     sandbox_disarm(t->co);
     s->running = NULL;
+    if (vm->kind == VM_PLUGIN) {
+        charge_slice(t);
+    }
+    t->resumed = true;
     finish_slice(t, rc, results);
+}
+
+void task_start_now(struct task *t)
+{
+    if (t->vm->scripts->running != NULL || must_wait(t)) {
+        make_ready(t);
+    } else {
+        run_slice(t);
+    }
 }
 
 static void halted_if_done(struct scripts *s)
@@ -406,6 +499,10 @@ static void run_ready_tasks(void *arg)
     for (; ready > 0 && s->run_queue.first != NULL; ready--) {
         struct task *t = s->run_queue.first;
         QUEUE_POP(&s->run_queue, queue_next);
+        if (must_wait(t)) {
+            throttle(t);
+            continue;
+        }
         run_slice(t);
         if (s->env->ops->mono_ns(s->env) > until) {
             /* The rest wait for the next iteration, so many scripts delay the node no more than a

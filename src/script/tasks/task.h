@@ -9,9 +9,9 @@
  * - CALLING, SLEEPING or BLOCKED -> READY when the wait is over.
  * - Any state except RUNNING -> DONE when it is killed.
  *
- * Only READY tasks are in the run queue, each once. `await` is set in CALLING, and in SLEEPING
- * between two attempts of a command. done() is called exactly once, and never from inside
- * scripts_line(), scripts_run() or scripts_kill(). */
+ * Only READY tasks are in the run queue or the throttled queue, each once. `await` is set in
+ * CALLING, and in SLEEPING between two attempts of a command. done() is called exactly once, and
+ * never from inside scripts_line(), scripts_run() or scripts_kill(). */
 #ifndef USHER_SCRIPT_TASK_H
 #define USHER_SCRIPT_TASK_H
 
@@ -43,6 +43,7 @@ struct task {
     void (*end_feeds)(struct task *t); /* Closes the feeds. Set when the first is opened. */
     struct handler *handler;           /* The hook or timer handler that it runs, or NULL. */
     bool paused, exited, ending, failed_early;
+    bool resumed, throttled; /* It has had a slice; it is in the throttled queue. */
     int exit_status;
     struct error early; /* If `failed_early` is set, the error that kept it from starting. */
     char kill_reason[80];
@@ -59,7 +60,10 @@ struct task {
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user);
 void task_start(struct task *t); /* t->co must hold the function and its t->args arguments. */
-void task_wake(struct task *t);  /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
+/* Like task_start(), but runs the first slice now if that is possible, so done() may be called
+ * before it returns. */
+void task_start_now(struct task *t);
+void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
 /* Use instead of task_start(). */
 void task_fail(struct task *t, int status, const struct error *e);
 void task_kill(struct task *t, const char *why);
@@ -67,6 +71,7 @@ void task_drop(struct task *t);          /* Frees the task without calling done(
 struct task *task_current(lua_State *L); /* Returns the task of a running C function. MAY_RAISE */
 const char *task_state_name(int state);
 struct env_timer *task_scheduler_timer(struct scripts *s);
+struct env_timer *task_unthrottle_timer(struct scripts *s);
 void tasks_kill_all(struct scripts *s); /* Calls s->halted once all tasks have ended. */
 /* Starts a task in `vm` that calls the runtime function `name` as `user`, which must stay valid
  * until done(). The arguments are the function at registry reference `fn`, `text`, and the user's
