@@ -696,10 +696,9 @@ return {
     -- ---- Guests of the shop ------------------------------------------------------
     {
         name = "guest-changes-any-order", breaks = "a guest can change only its own orders",
-        file = "src/net/http/shop/http_shop_change.c",
-        from = "shop_find_guest(visit, visit->current_order.customer) == NULL",
-        to = "visit->current_order.customer[0] == 0",
-        spec = "spec/functional/shop_guest_spec.lua", case = "changes no order but its own", seconds = 400,
+        file = "lua/engine/guests.lua",
+        from = 'customer ~= "" and order.customer ~= customer', to = "false",
+        spec = "spec/policy/guest_commands_spec.lua", case = "belongs to another customer",
     },
     {
         name = "forwarded-by-anybody", breaks = "X-Forwarded-For is trusted only from web.proxies",

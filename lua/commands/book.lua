@@ -291,6 +291,7 @@ return {
             with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
         options = { TTL, CODE, METADATA },
+        guest = { args = { "event", "seats", "code" }, customer = "customer", reserves = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(hold),
     },
@@ -305,6 +306,8 @@ return {
             order with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
         options = { CODE, METADATA },
+        guest = { args = { "event", "seats", "code" }, customer = "customer", contact = "metadata",
+            reserves = true, books = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(book),
     },
@@ -334,6 +337,8 @@ return {
             CODE,
             METADATA,
         },
+        guest = { args = { "events", "count", "tickets", "category", "split", "code" },
+            customer = "customer", reserves = true },
         errors = {
             BADARG = "The count is less than 1, an event is listed twice, or both `--ttl` and `--book` are given.",
             NOTFOUND = "An event or the category does not exist.",
@@ -353,6 +358,7 @@ return {
             already lasts longer.]],
         args = { ORDER },
         options = { TTL },
+        guest = { args = { "order" }, order = "order" },
         errors = {
             NOTFOUND = "The order does not exist.",
             LIMIT = "The hold cannot last any longer.",
@@ -385,6 +391,7 @@ return {
             { "price", "money", meta = "P",
                 help = "the amount that was charged; fails if the order costs a different amount" },
         },
+        guest = { args = { "order", "price", "code" }, order = "order", contact = "metadata", books = true },
         errors = {
             BADARG = "An order is listed twice, or both `--metadata` and `--merge` are given.",
             NOTFOUND = "An order does not exist.",

@@ -380,6 +380,7 @@ return {
         example = "events",
         description = [[Lists all events, open and closed, with their attributes and seat counts.]],
         options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
+        guest = { route = false, args = { "after", "min-index" }, access = "public", statuses = { "open" } },
         run = events,
     },
     command {
@@ -391,6 +392,7 @@ return {
             categories and general admission areas.]],
         args = { EVENT },
         errors = { NOTFOUND = "The event does not exist." },
+        guest = { route = false, args = { "event", "min-index" }, access = "public" },
         run = event,
     },
     command {
@@ -410,6 +412,7 @@ return {
             NOTFOUND = "The event does not exist.",
             NOPERM = "A user below the operator level gave `--customer`.",
         },
+        guest = { route = false, args = { "event", "min-index" }, access = "public" },
         run = function(tx, req) return tx:seats_view(req.event, req.full or false, own_seats(tx, req)) end,
     },
 }

@@ -14,6 +14,7 @@ return {
             { "metadata", "json", help = "a JSON object that replaces the metadata" },
             { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
         },
+        guest = { route = "contact", args = { "order" }, order = "order", held = true, contact = "metadata" },
         errors = {
             BADARG = "Neither or both of `--metadata` and `--merge` are given, or the value is not an object.",
             NOTFOUND = "The order does not exist.",

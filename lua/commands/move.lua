@@ -201,6 +201,7 @@ return {
             ticket types. It keeps its ID and its expiry.]],
         args = { ORDER, { "seats", "seat", many = true, help = "all seats that the hold should have afterwards" } },
         options = { CODE, { "add", "bool", help = "add the seats to the hold instead of replacing its seats" } },
+        guest = { args = { "order", "seats", "code" }, order = "order", reserves = true },
         errors = {
             NOTFOUND = "The order or a seat does not exist.",
             TAKEN = "A new seat is not free. The error suggests alternatives if there are any.",

@@ -124,6 +124,9 @@ return {
             days, or as long as the profile's `keep_ended` specifies.]],
         args = { ORDER },
         errors = { NOTFOUND = "The order does not exist." },
+        -- Anyone who has an order's URL sees these fields. Only its owner sees the others.
+        guest = { route = false, args = { "order" },
+            public_fields = { "order", "status", "expires_at", "seats", "lines", "price", "currency", "index" } },
         run = function(_, req) return req.order end,
     },
     command {
@@ -138,6 +141,8 @@ return {
             EVENT, STATUS, SINCE, LIMIT, AFTER,
         },
         errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
+        guest = { route = false, args = { "after", "min-index" }, customer = "customer", access = "operator",
+            statuses = { "held", "booked", "cancelled" } },
         run = orders,
     },
     command {

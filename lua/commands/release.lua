@@ -71,6 +71,7 @@ return {
             order with its remaining seats. Releasing an order again returns it with `"already": true`. Use `cancel` for
             a booked order.]],
         args = { ORDER, SEATS },
+        guest = { args = { "order", "seats" }, order = "order" },
         errors = {
             NOTFOUND = "The order does not exist, or a seat is not part of it.",
             EXPIRED = "The hold has expired.",

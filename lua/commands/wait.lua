@@ -134,6 +134,8 @@ return {
             { "code", "string", many = true, meta = "C",
                 help = "a presale, discount or other code that the policy checks" },
         },
+        guest = { args = { "event", "count", "tickets", "category", "code" }, customer = "customer", reserves = true,
+            waiting_list = true },
         errors = {
             BADARG = "The count is less than 1, or more than the event's capacity.",
             NOTFOUND = "The event or the category does not exist.",
@@ -168,6 +170,7 @@ return {
             { "event", "event", help = "the event's ID" },
             { "customer", "customer", help = "the customer's ID" },
         },
+        guest = { route = "leave", args = { "event" }, customer = "customer", waiting_list = true },
         errors = { NOTFOUND = "The event does not exist, or the customer is not on its waiting list." },
         run = unwait,
     },

@@ -89,6 +89,18 @@ local shop = types.with_short_form("boolean or table", types.record {
     return value
 end)
 
+-- An IPv4 address may serve a company or part of a mobile network, so the defaults allow for about ten buyers.
+local guest_limits = types.record {
+    { "holds", types.integer(1, 1000), default = 40, help = "The number of holds and waiting list entries." },
+    { "seats", types.integer(1, 1000000), default = 200, help = "The number of seats in those holds and entries." },
+    { "booked", types.integer(1, 1000000), default = 200,
+        help = "The number of seats per hour that guests book without `web.checkout`." },
+    { "changes", types.integer(1, 1000000), default = 600,
+        help = "The number of requests per minute that change something." },
+    { "codes", types.integer(1, 1000), default = 40, help = "The number of different codes in ten minutes." },
+    { "streams", types.integer(1, 1000000), default = 200, help = "The number of open streams." },
+}
+
 local web = types.record {
     { "listen", address, required = '"localhost:8000"',
         help = "The address of the HTTP listener. Nodes on the same machine use consecutive ports." },
@@ -104,6 +116,8 @@ local web = types.record {
     { "embed", types.list(origin), help = "Sites that may show the shop in a frame. The staff page is never framed." },
     { "shop", shop, default_text = "open only if the profile has no `users`",
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
+    { "guest_limits", guest_limits, default = {}, default_text = "the defaults of its keys",
+        help = "The limits for all guests of the shop at one IP address. Each node keeps its own counts." },
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
             .. "confirms the order." },

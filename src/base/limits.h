@@ -353,28 +353,10 @@
 #define HTTP_END_MS          5000
 
 /* ---- Guests of the page (src/net/page) ---- */
-/* The limits for all guests at one IP address, per node. An IPv4 address may serve a company or
- * part of a mobile network, so about ten buyers may share it. */
-#define GUEST_HOLDS_MAX         40
-#define GUEST_SEATS_MAX         200
-#define GUEST_STREAMS_MAX       200
-/* The most seats that one address may book without paying, per period. Otherwise one person could
- * take all seats by using new cookies. */
-#define GUEST_BOOKED_MAX        200
-#define GUEST_BOOKED_S          3600
-/* The most write requests of one address per period. A person makes one every few seconds. */
-#define GUEST_CHANGES_MAX       600
-#define GUEST_CHANGES_S         60
-/* The most distinct presale and discount codes that one address may try per period. A company may
- * use several, but a guessing attack needs thousands. */
-#define GUEST_CODES_MAX         40
-#define GUEST_CODES_S           600
 /* The most addresses that are tracked, at about 1.3 KiB each. The least recently seen one is
  * evicted. */
 #define VISITORS_MAX            16384
-/* The longest name on a ticket, and the longest e-mail address that mail servers accept (RFC
- * 5321). */
-#define CONTACT_NAME_BYTES_MAX  200
+/* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
 /* The number of compressed seat layouts in the cache. One takes about 100 KiB for 20,000 seats, and
  * an organizer has only a few. */

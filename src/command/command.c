@@ -83,6 +83,20 @@ static void free_list(char **list)
     mem_free(list);
 }
 
+static void free_guest(struct guest_def *guest)
+{
+    if (guest != NULL) {
+        mem_free(guest->route);
+        mem_free(guest->customer);
+        mem_free(guest->order);
+        mem_free(guest->contact);
+        free_list(guest->args);
+        free_list(guest->statuses);
+        free_list(guest->public_fields);
+        mem_free(guest);
+    }
+}
+
 void command_def_free(struct command_def *def)
 {
     if (def == NULL) {
@@ -113,6 +127,7 @@ void command_def_free(struct command_def *def)
         mem_free(def->errors[code]);
     }
     free_list(def->aliases);
+    free_guest(def->guest);
     mem_free(def);
 }
 
@@ -208,6 +223,53 @@ int command_def_check(const struct command_def *def, struct error *e)
         error_prefix(e, "command '%s'", def->name);
     }
     return rc;
+}
+
+/* ---- Guests -------------------------------------------------------------- */
+
+static int name_char(char c) { return c == '_' ? '-' : c; }
+
+bool guest_may_pass(const struct guest_def *guest, struct span name)
+{
+    for (char **allowed = guest->args; *allowed != NULL; allowed++) {
+        size_t i = 0;
+        while (i < name.len && (*allowed)[i] != 0 &&
+               name_char((*allowed)[i]) == name_char(name.data[i])) {
+            i++;
+        }
+        if (i == name.len && (*allowed)[i] == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_named(const struct arg_def *arg, const char *name)
+{
+    return name != NULL && strcmp(arg->name, name) == 0;
+}
+
+/* The parsed values are checked, and not the names in the request, because leaving out a positional
+ * argument shifts the later ones into other positions. */
+int guest_check_call(const struct call *c, const char *customer, struct error *e)
+{
+    const struct guest_def *guest = c->def->guest;
+    if (guest == NULL) {
+        return error_set(e, ERR_NOPERM, "guests cannot call '%s'", c->def->name);
+    }
+    for (size_t i = 0; i < c->values_count; i++) {
+        const struct call_value *v = &c->values[i];
+        if (is_named(v->def, guest->customer)) {
+            if (customer[0] != 0 && !span_is(v->text, customer)) {
+                return error_set(e, ERR_BADARG, "an argument is missing, or '%s' is not the guest",
+                                 v->def->name);
+            }
+        } else if (v->given && !is_named(v->def, guest->contact) &&
+                   !guest_may_pass(guest, span_of(v->def->name))) {
+            return error_set(e, ERR_BADARG, "guests cannot pass '%s' here", v->def->name);
+        }
+    }
+    return 0;
 }
 
 /* ---- Usage and JSON ------------------------------------------------------ */
@@ -354,6 +416,20 @@ static void put_errors(struct buf *out, const struct command_def *def)
     buf_put_u8(out, '}');
 }
 
+/* Appends what clients need to know about the command's route in the shop, if it has one. */
+static void put_guest(struct buf *out, const struct guest_def *guest)
+{
+    if (guest == NULL || guest->route == NULL) {
+        return;
+    }
+    json_put_key(out, "guest");
+    buf_put_u8(out, '{');
+    json_field_string(out, "route", span_of(guest->route));
+    put_list(out, "args", guest->args);
+    json_field_bool(out, "contact", guest->contact != NULL);
+    buf_put_u8(out, '}');
+}
+
 void command_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');
@@ -362,6 +438,7 @@ void command_json(const struct command_def *def, struct buf *out)
     put_optional(out, "description", def->description);
     put_optional(out, "response", def->response);
     put_errors(out, def);
+    put_guest(out, def->guest);
     if (def->console_only) {
         json_field_bool(out, "console_only", true);
     }

@@ -56,6 +56,23 @@ struct arg_def {
     bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
 };
 
+/* What guests of the shop may do with a command; see docs/guides/guests.md. Arguments are named,
+ * lists are NULL-terminated, and every pointer except `args` may be NULL. */
+struct guest_def {
+    char *route;       /* The path after /shop/, or NULL if only a fixed route runs the command. */
+    char **args;       /* The arguments that a guest may pass. */
+    char *customer;    /* The argument that receives the guest's customer ID. */
+    char *order;       /* The argument that must be the guest's own order. */
+    char *contact;     /* The argument that receives the guest's validated contact details. */
+    int access;        /* The access level that the guest has for this command. */
+    bool held;         /* The guest's order must be a hold. */
+    bool reserves;     /* The requested seats count toward the limits of the guest's address. */
+    bool books;        /* The command completes a sale. */
+    bool waiting_list; /* The command joins or leaves a waiting list. */
+    char **statuses;   /* A list shows only the rows with these statuses. */
+    char **public_fields; /* The fields of an order that other guests may see. */
+};
+
 struct command_def {
     char *name, *group, *summary, *example;
     char **aliases; /* A NULL-terminated list. */
@@ -69,7 +86,8 @@ struct command_def {
     int kind, access, read;
     struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
-    unsigned refs; /* The number of references in addition to the owner's. */
+    struct guest_def *guest; /* NULL if guests may not call the command. */
+    unsigned refs;           /* The number of references in addition to the owner's. */
 };
 /* Drops one reference. After the last one, frees the definition and everything in it with
  * mem_free(). `def` may be NULL. */
@@ -167,6 +185,13 @@ void call_free(struct call *c);
 uint64_t call_digest(const struct call *c);
 /* Returns the first value of the argument or option with this name, or NULL. */
 const struct call_value *call_value(const struct call *c, const char *name);
+
+/* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
+bool guest_may_pass(const struct guest_def *guest, struct span name);
+/* Checks a guest's call against the command's `guest` declaration, except for the ownership of the
+ * order. `customer` is the guest's customer ID, or "" to accept any. Returns ERR_NOPERM if guests
+ * may not call the command, and ERR_BADARG for an argument that they may not pass. */
+int guest_check_call(const struct call *c, const char *customer, struct error *e);
 
 /* Validates the syntax of one value and fills in `number` and `plain`. It normalizes `text` for
  * choices and bools. The ERR_BADARG message does not name the argument. */

@@ -262,6 +262,158 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
     qsort(def->args + first, def->args_count - first, sizeof(*def->args), by_name);
 }
 
+/* ---- Guests --------------------------------------------------------------------------------- */
+
+/* Copies the list of strings in the field `name` of the table at `t`, if there is one. */
+static void list_member(lua_State *L, int t, const char *name, char ***to)
+{
+    if (lua_getfield(L, t, name) != LUA_TNIL) {
+        text_list(L, lua_gettop(L), to, name);
+    }
+    lua_pop(L, 1);
+}
+
+/* Returns the command's argument with this name, or NULL. `name` may be NULL. */
+static const struct arg_def *find_arg(const struct command_def *def, const char *name)
+{
+    for (size_t i = 0; name != NULL && i < def->args_count; i++) {
+        if (strcmp(def->args[i].name, name) == 0) {
+            return &def->args[i];
+        }
+    }
+    return NULL;
+}
+
+/* Raises an error unless `name`, the value of guest.KEY, is NULL or names a single argument of this
+ * type. Guests pass their order themselves, but must not pass the values that the shop supplies. */
+static void check_special_arg(lua_State *L, const struct command_def *def, const char *key,
+                              const char *name, int type)
+{
+    const struct arg_def *arg = find_arg(def, name);
+    if (name != NULL && (arg == NULL || arg->type != type || arg->many)) {
+        luaL_error(L, "guest: '%s' must name an argument of type %s that does not repeat", key,
+                   arg_type_name(type));
+    }
+    if (name != NULL && guest_may_pass(def->guest, span_of(name)) != (type == ARG_ORDER)) {
+        luaL_error(L, "guest: args must %slist '%s'", type == ARG_ORDER ? "" : "not ", name);
+    }
+}
+
+/* Raises an error if the `guest` declaration does not fit the command, or is unsafe. */
+static void check_guest(lua_State *L, const struct command_def *def)
+{
+    const struct guest_def *guest = def->guest;
+    for (char **name = guest->args; *name != NULL; name++) {
+        const struct arg_def *arg = find_arg(def, *name);
+        if (arg == NULL && (def->read == READ_NONE || strcmp(*name, "min-index") != 0)) {
+            luaL_error(L, "guest: the command has no argument '%s'", *name);
+        }
+        if (arg != NULL && arg->type == ARG_ORDER && guest->route != NULL &&
+            arg != find_arg(def, guest->order)) {
+            luaL_error(L, "guest: '%s' could be any buyer's order; add order = \"%s\"", *name,
+                       *name);
+        }
+    }
+    check_special_arg(L, def, "customer", guest->customer, ARG_CUSTOMER);
+    check_special_arg(L, def, "order", guest->order, ARG_ORDER);
+    check_special_arg(L, def, "contact", guest->contact, ARG_JSON);
+    for (const struct arg_def *arg = def->args; arg < def->args + def->args_count; arg++) {
+        if (!arg->optional && !guest_may_pass(guest, span_of(arg->name)) &&
+            arg != find_arg(def, guest->customer) && arg != find_arg(def, guest->contact)) {
+            luaL_error(L, "guest: args must list the required argument '%s'", arg->name);
+        }
+    }
+    if (def->access > guest->access) {
+        luaL_error(L, "guest: the command needs access '%s', but guests have '%s'",
+                   access_name(def->access), access_name(guest->access));
+    }
+    if (guest->contact != NULL && def->read != READ_NONE) {
+        luaL_error(L, "guest: a read cannot have 'contact'");
+    }
+}
+
+/* Validates `guest.form`, which stays in Lua for lua/engine/guests.lua. */
+static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
+{
+    static const char *const keys[] = { "title", "text", "button", "done", "labels", "show", NULL };
+    int type = lua_getfield(L, guest, "form"), form = lua_gettop(L);
+    if (type != LUA_TNIL && (type != LUA_TTABLE || def->read != READ_NONE)) {
+        luaL_error(L, "guest: 'form' must be a table, and the command must not be a read");
+    }
+    if (type == LUA_TTABLE) {
+        check_keys(L, form, keys, 0, "guest.form: ");
+        type = lua_getfield(L, form, "show");
+        if (type != LUA_TNIL && type != LUA_TFUNCTION) {
+            luaL_error(L, "guest.form: 'show' must be a function");
+        }
+    }
+    lua_settop(L, form - 1);
+}
+
+/* Reads `guest.route`. It defaults to the command's name, and `false` means no route. */
+static void read_guest_route(lua_State *L, int t, struct command_def *def)
+{
+    static const char *const taken[] = {
+        "settings", "key", "events", "orders", "contact", "leave"
+    };
+    int type = lua_getfield(L, t, "route");
+    if (type == LUA_TNIL) {
+        for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++) {
+            if (strcmp(def->name, taken[i]) == 0) {
+                luaL_error(L, "guest: the shop uses /shop/%s; choose another 'route'", def->name);
+            }
+        }
+        lua_pushstring(L, def->name);
+        lua_replace(L, -2);
+    } else if (type != LUA_TSTRING && lua_toboolean(L, -1)) {
+        luaL_error(L, "guest: 'route' must be a string or false");
+    }
+    def->guest->route = lua_toboolean(L, -1) ? copy_text(L, -1) : NULL;
+    lua_pop(L, 1);
+}
+
+/* Reads the `guest` declaration at index `t`. One that a copy has inherited from a built-in command
+ * is not checked against the copy's arguments, because a stored policy must always load. */
+static void read_guest(lua_State *L, int t, struct command_def *def)
+{
+    static const char *const keys[] = { "args",          "customer",  "order", "contact",
+                                        "held",          "reserves",  "books", "waiting_list",
+                                        "route",         "access",    "form",  "statuses",
+                                        "public_fields", "inherited", NULL };
+    if (!lua_istable(L, t)) {
+        luaL_error(L, "'guest' must be a table such as { args = { \"event\" } }, or false");
+    }
+    if (def->kind != COMMAND_TRANSACTION) {
+        luaL_error(L, "only transaction commands can have 'guest'");
+    }
+    check_keys(L, t, keys, 0, "guest: ");
+    struct guest_def *guest = def->guest = mem_zalloc(sizeof *guest);
+    if (guest == NULL) {
+        luaL_error(L, "out of memory");
+        return; /* Not reached. */
+    }
+    if (lua_getfield(L, t, "args") == LUA_TNIL) {
+        lua_newtable(L);
+    }
+    text_list(L, lua_gettop(L), &guest->args, "guest.args");
+    lua_settop(L, t);
+    read_guest_route(L, t, def);
+    guest->customer = text_member(L, t, "customer");
+    guest->order = text_member(L, t, "order");
+    guest->contact = text_member(L, t, "contact");
+    guest->access = word_member(L, t, "access", access_parse, ACCESS_CLIENT);
+    guest->held = flag_member(L, t, "held");
+    guest->reserves = flag_member(L, t, "reserves");
+    guest->books = flag_member(L, t, "books");
+    guest->waiting_list = flag_member(L, t, "waiting_list");
+    list_member(L, t, "statuses", &guest->statuses);
+    list_member(L, t, "public_fields", &guest->public_fields);
+    if (!flag_member(L, t, "inherited")) {
+        check_guest(L, def);
+        check_guest_form(L, t, def);
+    }
+}
+
 /* ---- The definition ------------------------------------------------------------------------- */
 
 /* Returns a copy of the definition's field `name`, or of `otherwise`. Never returns NULL. */
@@ -282,7 +434,7 @@ static void read_strings(lua_State *L, struct command_def *def)
                                         "access",       "summary",     "example",  "args",
                                         "options",      "read",        "run",      "again",
                                         "since",        "description", "response", "errors",
-                                        "console_only", NULL };
+                                        "console_only", "guest",       NULL };
     def->name = text_member(L, 1, "name");
     if (read_complete(L, 1, "")) {
         luaL_error(L, "unknown key 'complete': it belongs to an argument, as in "
@@ -409,6 +561,11 @@ static int read_protected(lua_State *L)
         return luaL_error(L, "'options' must be a table");
     }
     shrink_args(def);
+    lua_settop(L, 1);
+    lua_getfield(L, 1, "guest");
+    if (lua_toboolean(L, 2)) {
+        read_guest(L, 2, def);
+    }
     return 0;
 }
 

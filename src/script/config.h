@@ -30,6 +30,11 @@ struct config_shop {
     char **languages;
 };
 
+/* The limits for all guests at one IP address; see net/page/visitors.h. */
+struct config_guest_limits {
+    uint64_t holds, seats, booked, changes, codes, streams;
+};
+
 struct config_web {
     char *listen; /* NULL if the node does not serve HTTP. */
     char *url;    /* The public URL. It may have a path, and has no trailing slash. */
@@ -37,6 +42,7 @@ struct config_web {
     char *files;
     char **embed;
     struct config_shop shop;
+    struct config_guest_limits guest_limits;
     char *checkout;
     char **proxies; /* IP addresses and CIDR ranges. */
 };

@@ -349,4 +349,5 @@ int service_check_current(struct service *s, struct error *e)
 
 uint64_t service_admin_index(const struct service *s) { return s->admin_index; }
 struct cluster *service_cluster(struct service *s) { return s->cluster; }
+struct policy *service_policy(struct service *s) { return s->policy; }
 struct registry *service_registry(struct service *s) { return s->registry; }

@@ -114,5 +114,6 @@ int service_check_current(struct service *s, struct error *e);
 uint64_t service_admin_index(const struct service *s);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);
+struct policy *service_policy(struct service *s);
 
 #endif

@@ -33,9 +33,4 @@ bool guest_of_cookies(struct span cookies, struct guest *out);
 /* Reads EARLIER_GUESTS_COOKIE from the value of a Cookie header. Returns the number of guests. */
 size_t guest_earlier_of_cookies(struct span cookies, struct guest out[EARLIER_GUESTS_MAX]);
 
-/* Validates a buyer's contact details, a JSON object with `name`, `email`, `consent` and optionally
- * `language`, and appends them to `metadata` for the order. Returns ERR_BADARG if a field is
- * missing or invalid. */
-int guest_contact(struct span json, struct buf *metadata, struct error *e);
-
 #endif

@@ -26,22 +26,24 @@ bool shown_order_read(const struct answer *a, struct shown_order *out)
     return out->order[0] != 0;
 }
 
-void shown_order_put(struct buf *out, struct span json, bool mine)
+void shown_order_put_own(struct buf *out, struct span json)
 {
-    static const char *const public_fields[] = { "order",    "status", "expires_at",
-                                                 "seats",    "lines",  "price",
-                                                 "currency", "index",  NULL };
-    struct json_scan s;
-    if (mine && json.len > 2) {
-        buf_put_str(out, "{\"mine\":true,");
-        buf_put(out, json.data + 1, json.len - 1);
-        return;
+    buf_put_str(out, "{\"mine\":true");
+    if (json.len > 2) {
+        buf_put_u8(out, ',');
+        buf_put(out, json.data + 1, json.len - 2);
     }
+    buf_put_u8(out, '}');
+}
+
+void shown_order_put_public(struct buf *out, struct span json, char *const *fields)
+{
+    struct json_scan s;
     json_scan_init(&s, json);
     buf_put_u8(out, '{');
-    bool ok = json_next(&s) == JSON_OBJECT;
+    bool ok = fields != NULL && json_next(&s) == JSON_OBJECT;
     while (ok && json_next(&s) == JSON_KEY) {
-        const char *const *name = public_fields;
+        char *const *name = fields;
         while (*name != NULL && !span_is(s.text, *name)) {
             name++;
         }

@@ -18,8 +18,9 @@ struct shown_order {
 
 /* Fills `out` from the facts of a response. Returns false if the response is not an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out);
-/* Appends the order's JSON. If `mine` is true, it is complete and has "mine":true. Otherwise the
- * buyer's details are left out. */
-void shown_order_put(struct buf *out, struct span json, bool mine);
+/* Appends the order's whole JSON, with "mine":true. */
+void shown_order_put_own(struct buf *out, struct span json);
+/* Appends the order's JSON with only the `fields`, a NULL-terminated list or NULL for none. */
+void shown_order_put_public(struct buf *out, struct span json, char *const *fields);
 
 #endif

@@ -19,33 +19,37 @@ struct counted_hold {
 struct guest_network {
     struct guest_network *chain, *older, *newer;
     uint8_t address[16];
-    struct counted_hold holds[GUEST_HOLDS_MAX];
     unsigned streams;
     unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
-    uint64_t codes[GUEST_CODES_MAX]; /* Hashes of the codes counted in the current window. */
+    uint64_t *codes; /* Hashes of the codes counted in the current window. They follow `holds`. */
+    struct counted_hold holds[];
 };
 
 struct visitors {
     struct guest_network *buckets[BUCKETS];
     struct guest_network *oldest, *newest;
     size_t count;
+    unsigned limits[QUOTAS_COUNT];
 };
 
 static const struct {
     const char *name;
-    /* The limit and its time window. A window of 0 limits concurrent use. */
-    unsigned limit, seconds;
+    unsigned seconds; /* The time window. A window of 0 limits concurrent use. */
 } quotas[QUOTAS_COUNT] = {
-    [QUOTA_CHANGES] = { "changes", GUEST_CHANGES_MAX, GUEST_CHANGES_S },
-    [QUOTA_HOLDS] = { "holds", GUEST_HOLDS_MAX, 0 },
-    [QUOTA_SEATS] = { "seats", GUEST_SEATS_MAX, 0 },
-    [QUOTA_CODES] = { "codes", GUEST_CODES_MAX, GUEST_CODES_S },
-    [QUOTA_BOOKED] = { "booked", GUEST_BOOKED_MAX, GUEST_BOOKED_S },
-    [QUOTA_STREAMS] = { "streams", GUEST_STREAMS_MAX, 0 },
+    [QUOTA_CHANGES] = { "changes", 60 }, [QUOTA_HOLDS] = { "holds", 0 },
+    [QUOTA_SEATS] = { "seats", 0 },      [QUOTA_CODES] = { "codes", 600 },
+    [QUOTA_BOOKED] = { "booked", 3600 }, [QUOTA_STREAMS] = { "streams", 0 },
 };
 
-struct visitors *visitors_new(void) { return mem_zalloc(sizeof(struct visitors)); }
+struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT])
+{
+    struct visitors *v = mem_zalloc(sizeof *v);
+    for (int i = 0; v != NULL && i < QUOTAS_COUNT; i++) {
+        v->limits[i] = (unsigned)limits[i];
+    }
+    return v;
+}
 
 /* ---- The table ------------------------------------------------------------------------------- */
 
@@ -121,8 +125,10 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
     if (v->count >= VISITORS_MAX) {
         remove_entry(v, v->oldest);
     }
-    entry = mem_zalloc(sizeof *entry);
+    entry = mem_zalloc(sizeof *entry + v->limits[QUOTA_HOLDS] * sizeof *entry->holds +
+                       v->limits[QUOTA_CODES] * sizeof *entry->codes);
     if (entry != NULL) {
+        entry->codes = (uint64_t *)(void *)(entry->holds + v->limits[QUOTA_HOLDS]);
         network_of(address, entry->address);
         struct guest_network **chain = bucket_of(v, entry->address);
         entry->chain = *chain;
@@ -137,8 +143,8 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
 
 /* Returns how much of a quota is in use. Sets *frees_ms to the time at which some of it is
  * released, or to 0 if that is unknown. */
-static unsigned quota_used(const struct guest_network *entry, int quota, uint64_t now_ms,
-                           uint64_t *frees_ms)
+static unsigned quota_used(const struct visitors *v, const struct guest_network *entry, int quota,
+                           uint64_t now_ms, uint64_t *frees_ms)
 {
     unsigned sum = 0;
     *frees_ms = 0;
@@ -152,7 +158,7 @@ static unsigned quota_used(const struct guest_network *entry, int quota, uint64_
         *frees_ms = entry->since_ms[quota] + quotas[quota].seconds * 1000ull;
         return now_ms < *frees_ms ? entry->counted[quota] : 0;
     }
-    for (size_t i = 0; i < GUEST_HOLDS_MAX; i++) {
+    for (size_t i = 0; i < v->limits[QUOTA_HOLDS]; i++) {
         const struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->ends_ms > now_ms) {
             sum += quota == QUOTA_HOLDS ? 1 : h->seats;
@@ -171,8 +177,8 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
                                unsigned count, uint64_t now_ms)
 {
     uint64_t frees_ms;
-    unsigned in_use = quota_used(find(v, address), quota, now_ms, &frees_ms);
-    return count <= quotas[quota].limit && in_use <= quotas[quota].limit - count
+    unsigned in_use = quota_used(v, find(v, address), quota, now_ms, &frees_ms);
+    return count <= v->limits[quota] && in_use <= v->limits[quota] - count
                ? 0
                : seconds_until(frees_ms, now_ms);
 }
@@ -196,13 +202,13 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
 {
     uint64_t frees_ms, hash = hash64(code.data, code.len);
     struct guest_network *entry = find_or_add(v, address);
-    unsigned count = quota_used(entry, QUOTA_CODES, now_ms, &frees_ms);
+    unsigned count = quota_used(v, entry, QUOTA_CODES, now_ms, &frees_ms);
     for (unsigned i = 0; i < count; i++) {
         if (entry->codes[i] == hash) {
             return 0;
         }
     }
-    if (count == GUEST_CODES_MAX) {
+    if (count == v->limits[QUOTA_CODES]) {
         return seconds_until(frees_ms, now_ms);
     }
     if (entry != NULL) {
@@ -228,7 +234,7 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     struct guest_network *entry = seats > 0 ? find_or_add(v, address) : find(v, address);
     struct counted_hold *slot = NULL;
     uint64_t id = hash64(order.data, order.len);
-    for (size_t i = 0; entry != NULL && i < GUEST_HOLDS_MAX; i++) {
+    for (size_t i = 0; entry != NULL && i < v->limits[QUOTA_HOLDS]; i++) {
         struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->order == id) {
             slot = h;
@@ -247,7 +253,7 @@ void visitors_put_headers(struct visitors *v, const uint8_t address[16], int fro
     const struct guest_network *entry = find(v, address);
     for (int i = from; i <= to; i++) {
         uint64_t frees_ms;
-        unsigned limit = quotas[i].limit, in_use = quota_used(entry, i, now_ms, &frees_ms);
+        unsigned limit = v->limits[i], in_use = quota_used(v, entry, i, now_ms, &frees_ms);
         const char *comma = i > from ? ", " : "";
         buf_printf(policy, "%s\"%s\";q=%u", comma, quotas[i].name, limit);
         if (quotas[i].seconds > 0) {

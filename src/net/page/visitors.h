@@ -22,8 +22,8 @@ enum visitor_quota {
 };
 
 struct visitors;
-/* Returns NULL if out of memory. */
-struct visitors *visitors_new(void);
+/* `limits` has the limit of each quota, at most 1,000,000. Returns NULL if out of memory. */
+struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
 void visitors_free(struct visitors *v);
 
 /* Returns 0 if the quota allows `count` more now. Otherwise returns the number of seconds to wait,

@@ -15,6 +15,13 @@ struct direct_command {
     uint8_t role[DIRECT_ARGS_MAX]; /* An enum argument_role (direct_take.c) for each argument. */
 };
 
+/* The arguments of policy_check_contact(). */
+struct contact_check {
+    struct span json;
+    struct buf *out;
+    struct error *error;
+};
+
 struct policy_engine {
     struct policy vm;          /* Must be the first member, because engine_of() casts to it. */
     struct registry *registry; /* Receives the command definitions. Not owned. */
@@ -33,6 +40,8 @@ struct policy_engine {
     struct loaded_policy candidate; /* The bundle that validate_bundle() is validating. */
     bool no_memory;                /* The memory limit was hit since the last policy_exhausted(). */
     struct error unreported_error; /* The error that policy_failed() will return. */
+
+    struct contact_check *contact_check; /* Set while policy_check_contact() is running. */
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
@@ -73,6 +82,12 @@ int engine_catch_errors(lua_State *L, lua_CFunction f);
 /* Executes the current call and writes its response, or raises its rejection. Returns false, with
  * the store unchanged, if the command's Lua `run` function must handle the call. [-0, +0] */
 bool direct_take(lua_State *L);
+
+/* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
+
+/* Returns whether the current call is a guest's and must run through engine/guests.lua. Raises a
+ * rejection if the command's `guest` declaration does not allow the call. [-0, +0] */
+bool guest_request_begin(lua_State *L);
 
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
 

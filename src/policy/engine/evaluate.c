@@ -71,7 +71,8 @@ static int run_command(lua_State *L)
         return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
     }
-    if (engine_of(p)->repeated_result == NULL && direct_take(L)) {
+    bool guest = guest_request_begin(L);
+    if (!guest && engine_of(p)->repeated_result == NULL && direct_take(L)) {
         return 0;
     }
     command_table_push(L, p->call->def->name);
@@ -81,7 +82,13 @@ static int run_command(lua_State *L)
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
-    lua_callk(L, 2, 3, 0, handle_results);
+    if (guest) { /* Call guests.run(tx, req, command, customer) instead. */
+        vm_push_builtin_function(L, "engine.guests", "run");
+        lua_replace(L, -4);
+        lua_pushvalue(L, -4);
+        lua_pushstring(L, p->user->guest);
+    }
+    lua_callk(L, guest ? 4 : 2, 3, 0, handle_results);
     return handle_results(L, LUA_OK, 0);
 }
 

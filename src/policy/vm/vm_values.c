@@ -10,6 +10,17 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+void vm_push_builtin_function(lua_State *L, const char *module, const char *name)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
+    lua_getfield(L, -1, "require");
+    lua_pushstring(L, module);
+    lua_call(L, 1, 1);
+    lua_getfield(L, -1, name);
+    lua_replace(L, -3);
+    lua_pop(L, 1);
+}
+
 int vm_script_error(lua_State *L, const char *fmt, ...)
 {
     char text[ERROR_MESSAGE_BYTES], where[SANDBOX_WHERE_BYTES];

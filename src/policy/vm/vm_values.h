@@ -40,6 +40,8 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 int vm_script_error(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
 /* Writes where the function at `index` is defined, such as "policy.lua:5". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
+/* Pushes a function of a compiled-in module, and loads the module if necessary. [-0, +1] */
+void vm_push_builtin_function(lua_State *L, const char *module, const char *name);
 
 /* ---- Rejections ------------------------------------------------------------------------------ */
 

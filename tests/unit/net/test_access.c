@@ -36,7 +36,7 @@ static void test_plain_text_password(void **state)
 {
     (void)state;
     struct error e;
-    struct policy_user u = { { "", 0 }, 0, NULL };
+    struct policy_user u = { .name = { "", 0 } };
     const char *roles[] = { "desk", "vip", NULL };
     struct access *a = access_new();
     assert_int_equal(access_add(a, "ann", "pw", ACCESS_OPERATOR, roles, &e), 0);
@@ -58,7 +58,7 @@ static void test_hashed_password_is_cached(void **state)
 {
     (void)state;
     struct error e;
-    struct policy_user u = { { "", 0 }, 0, NULL };
+    struct policy_user u = { .name = { "", 0 } };
     struct access *a = access_new();
     assert_int_equal(access_add(a, "slow",
                                 "pbkdf2-sha256$1000$00ff$"
@@ -146,7 +146,7 @@ static void test_generated_hash_verifies(void **state)
     (void)state;
     struct error e;
     char hash[ACCESS_HASH_BYTES], again[ACCESS_HASH_BYTES];
-    struct policy_user u = { { "", 0 }, 0, NULL };
+    struct policy_user u = { .name = { "", 0 } };
     struct access *a = access_new();
     assert_int_equal(access_hash(span_of("pw"), 1000, hash, &e), 0);
     assert_int_equal(access_hash(span_of("pw"), 1000, again, &e), 0);

@@ -14,6 +14,14 @@
 
 #define START 1000000 /* The start time in milliseconds. */
 
+enum { HOLDS_MAX = 10, SEATS_MAX = 50, CHANGES_MAX = 90, CODES_MAX = 11, STREAMS_MAX = 20 };
+enum { CHANGES_S = 60, CODES_S = 600 };
+static const uint64_t limits[QUOTAS_COUNT] = { [QUOTA_HOLDS] = HOLDS_MAX,
+                                               [QUOTA_SEATS] = SEATS_MAX,
+                                               [QUOTA_CHANGES] = CHANGES_MAX,
+                                               [QUOTA_CODES] = CODES_MAX,
+                                               [QUOTA_STREAMS] = STREAMS_MAX };
+
 static void make_v4(uint32_t number, uint8_t out[16])
 {
     memset(out, 0, 16);
@@ -27,30 +35,27 @@ static void make_v4(uint32_t number, uint8_t out[16])
 static void test_holds_expire_and_release(void **state)
 {
     (void)state;
-    struct visitors *v = visitors_new();
+    struct visitors *v = visitors_new(limits);
     uint8_t home[16];
     char order[16];
     make_v4(1, home);
-    for (unsigned i = 0; i < GUEST_HOLDS_MAX; i++) {
+    for (unsigned i = 0; i < HOLDS_MAX; i++) {
         assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 0);
         (void)snprintf(order, sizeof order, "%u", i);
         visitors_set_hold(v, home, span_of(order), 2, START + 60000 + i, START);
     }
     assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 60);
-    assert_int_equal(
-        visitors_wait_seconds(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX, START),
-        0);
-    assert_int_not_equal(visitors_wait_seconds(v, home, QUOTA_SEATS,
-                                               GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX + 1, START),
-                         0);
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_SEATS, SEATS_MAX - 2 * HOLDS_MAX, START),
+                     0);
+    assert_int_not_equal(
+        visitors_wait_seconds(v, home, QUOTA_SEATS, SEATS_MAX - 2 * HOLDS_MAX + 1, START), 0);
     visitors_set_hold(v, home, span_of("7"), 0, 0, START); /* Release one hold. */
     assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 0);
     visitors_set_hold(v, home, span_of("8"), 0, 0, START);
     visitors_set_hold(v, home, span_of("8"), 0, 0, START); /* A second release has no effect. */
     assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 2, START), 0);
     assert_int_not_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 3, START), 0);
-    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, GUEST_HOLDS_MAX, START + 70000),
-                     0);
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, HOLDS_MAX, START + 70000), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
@@ -59,7 +64,7 @@ static void test_holds_expire_and_release(void **state)
 static void test_counts_per_network(void **state)
 {
     (void)state;
-    struct visitors *v = visitors_new();
+    struct visitors *v = visitors_new(limits);
     uint8_t one[16], next[16], v6[16] = { 0x20, 1, 0xd, 0xb8 }, neighbour[16], other[16];
     make_v4(1, one);
     make_v4(2, next);
@@ -67,17 +72,16 @@ static void test_counts_per_network(void **state)
     memcpy(other, v6, 16);
     neighbour[15] = 1;
     other[7] = 1;
-    for (unsigned i = 0; i < GUEST_CHANGES_MAX; i++) {
+    for (unsigned i = 0; i < CHANGES_MAX; i++) {
         visitors_count(v, one, QUOTA_CHANGES, 1, START);
         visitors_count(v, i % 2 == 0 ? v6 : neighbour, QUOTA_CHANGES, 1, START);
     }
-    assert_int_equal(visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
+    assert_int_equal(visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START), CHANGES_S);
     assert_int_equal(visitors_wait_seconds(v, next, QUOTA_CHANGES, 1, START), 0);
-    assert_int_equal(visitors_wait_seconds(v, v6, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
+    assert_int_equal(visitors_wait_seconds(v, v6, QUOTA_CHANGES, 1, START), CHANGES_S);
     assert_int_equal(visitors_wait_seconds(v, other, QUOTA_CHANGES, 1, START), 0);
     assert_int_equal(
-        visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START + (uint64_t)GUEST_CHANGES_S * 1000),
-        0);
+        visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START + (uint64_t)CHANGES_S * 1000), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
@@ -86,18 +90,18 @@ static void test_counts_per_network(void **state)
 static void test_repeated_code_counts_once(void **state)
 {
     (void)state;
-    struct visitors *v = visitors_new();
+    struct visitors *v = visitors_new(limits);
     uint8_t home[16];
     char code[16];
     make_v4(1, home);
-    for (unsigned i = 0; i < 3 * GUEST_CODES_MAX; i++) {
+    for (unsigned i = 0; i < 3 * CODES_MAX; i++) {
         (void)snprintf(code, sizeof code, "%u", i / 3);
         assert_int_equal(visitors_count_code(v, home, span_of(code), START), 0);
     }
-    assert_int_equal(visitors_count_code(v, home, span_of("new"), START), GUEST_CODES_S);
+    assert_int_equal(visitors_count_code(v, home, span_of("new"), START), CODES_S);
     assert_int_equal(visitors_count_code(v, home, span_of("0"), START), 0);
-    assert_int_equal(
-        visitors_count_code(v, home, span_of("new"), START + (uint64_t)GUEST_CODES_S * 1000), 0);
+    assert_int_equal(visitors_count_code(v, home, span_of("new"), START + (uint64_t)CODES_S * 1000),
+                     0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
@@ -106,10 +110,10 @@ static void test_repeated_code_counts_once(void **state)
 static void test_table_size_is_bounded(void **state)
 {
     (void)state;
-    struct visitors *v = visitors_new();
+    struct visitors *v = visitors_new(limits);
     uint8_t busy[16], address[16];
     make_v4(0, busy);
-    for (unsigned i = 0; i < GUEST_CHANGES_MAX; i++) {
+    for (unsigned i = 0; i < CHANGES_MAX; i++) {
         visitors_count(v, busy, QUOTA_CHANGES, 1, START);
     }
     for (uint32_t i = 1; i <= 2 * VISITORS_MAX; i++) {
@@ -129,7 +133,7 @@ static void test_table_size_is_bounded(void **state)
     make_v4(1, address);
     visitors_count_stream(v, address,
                           false); /* Closing a stream of an evicted address is harmless. */
-    assert_int_equal(visitors_wait_seconds(v, address, QUOTA_STREAMS, GUEST_STREAMS_MAX, START), 0);
+    assert_int_equal(visitors_wait_seconds(v, address, QUOTA_STREAMS, STREAMS_MAX, START), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }

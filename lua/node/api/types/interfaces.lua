@@ -69,7 +69,14 @@ object("Command", "The definition of a command.", {
     { "response?", "string", "The type of its response, such as `Order`." },
     { "errors", "table<string, string>", "For each error code, when the command returns it." },
     { "since?", "string", "The version of Usher that introduced it." },
+    { "guest?", "GuestRoute", "Present if guests of the shop may call it." },
     { "console_only?", "boolean", "True if it needs a terminal." },
+})
+
+object("GuestRoute", "How guests of the shop call a command.", {
+    { "route", "string", "The path after `/shop/`." },
+    { "args", "string[]", "The arguments that guests may pass." },
+    { "contact", "boolean", "Whether guests must also send `contact`." },
 })
 
 object("Argument", "An argument or option of a command.", {

@@ -1,9 +1,9 @@
-/* Routes the guest API under /shop/. One table lists what an anonymous guest may do and with which
- * arguments, and everything else is rejected. Every client is treated as a guest here, even one
- * with a password, an API key or a local address.
+/* Routes the guest API under /shop/. Every client is treated as a guest here, even one with a
+ * password, an API key or a local address.
  *
- * A request runs with the access level that its command requires. Each route must therefore allow
- * only arguments with which a guest cannot affect anything that belongs to others. */
+ * Guests can run only the commands whose definitions have a `guest` declaration, and only with the
+ * arguments that it lists. Such a command is at the route that it declares. The fixed routes below
+ * are for responses that are not simply a command's response. */
 #include "net/http/shop/http_shop.h"
 
 #include <string.h>
@@ -11,60 +11,86 @@
 #include "base/text.h"
 #include "net/http/reading/named_arguments.h"
 
-/* ---- The table ------------------------------------------------------------------------------ */
+#define PREFIX "/shop/"
 
-static const struct shop_route routes[] = {
-    { "GET", "/shop/settings", shop_settings, NULL, "", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events", shop_events, "events", " after min_index ", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events/*", shop_event, "event", " min_index ", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events/*/seats", shop_read, "seats", " min_index ", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events/*/layout", shop_layout, NULL, "", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events/*/stream", shop_stream, NULL, " after heartbeat ", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/orders", shop_orders, "orders", " after min_index ", ACCESS_OPERATOR,
-      SHOP_CUSTOMER },
-    { "GET", "/shop/orders/*", shop_order, "order", "", ACCESS_CLIENT, 0 },
-    { "GET", "/shop/orders/*/ticket.svg", shop_ticket, "order", "", ACCESS_CLIENT, 0 },
-    { "GET", "/shop/key", shop_get_key, NULL, "", ACCESS_PUBLIC, 0 },
-    { "POST", "/shop/key", shop_set_key, NULL, " key ", ACCESS_PUBLIC, 0 },
-    { "POST", "/shop/hold", shop_change, "hold", " event seats code ", ACCESS_CLIENT,
-      SHOP_CUSTOMER | SHOP_SEATS },
-    { "POST", "/shop/best", shop_change, "best", " events count tickets category split code ",
-      ACCESS_CLIENT, SHOP_CUSTOMER | SHOP_SEATS },
-    { "POST", "/shop/book", shop_change, "book", " event seats code contact ", ACCESS_CLIENT,
-      SHOP_CUSTOMER | SHOP_SEATS | SHOP_CONTACT | SHOP_SELLS },
-    { "POST", "/shop/set-seats", shop_change, "set-seats", " order seats code ", ACCESS_CLIENT,
-      SHOP_OWN | SHOP_SEATS },
-    { "POST", "/shop/extend", shop_change, "extend", " order ", ACCESS_CLIENT, SHOP_OWN },
-    { "POST", "/shop/release", shop_change, "release", " order seats ", ACCESS_CLIENT, SHOP_OWN },
-    { "POST", "/shop/confirm", shop_change, "confirm", " order price code contact ", ACCESS_CLIENT,
-      SHOP_OWN | SHOP_CONTACT | SHOP_SELLS },
-    { "POST", "/shop/contact", shop_change, "set-order", " order contact ", ACCESS_CLIENT,
-      SHOP_OWN | SHOP_CONTACT },
-    { "POST", "/shop/wait", shop_change, "wait", " event count tickets category code ",
-      ACCESS_CLIENT, SHOP_CUSTOMER | SHOP_SEATS },
-    { "POST", "/shop/leave", shop_change, "unwait", " event ", ACCESS_CLIENT, SHOP_CUSTOMER },
+typedef void (*shop_handler)(struct http_exchange *x);
+
+static const struct shop_route {
+    const char *method, *path;
+    shop_handler run;
+    const char *command; /* The command that the route reads from, or NULL. */
+} routes[] = {
+    { "GET", "/shop/settings", shop_settings, NULL },
+    { "GET", "/shop/events", shop_events, "events" },
+    { "GET", "/shop/events/*", shop_event, "event" },
+    { "GET", "/shop/events/*/seats", shop_read, "seats" },
+    { "GET", "/shop/events/*/layout", shop_layout, NULL },
+    { "GET", "/shop/events/*/stream", shop_stream, NULL },
+    { "GET", "/shop/orders", shop_orders, "orders" },
+    { "GET", "/shop/orders/*", shop_order, "order" },
+    { "GET", "/shop/orders/*/ticket.svg", shop_ticket, "order" },
+    { "GET", "/shop/key", shop_get_key, NULL },
+    { "POST", "/shop/key", shop_set_key, NULL },
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-static const struct shop_route *find_route(struct http_exchange *x)
+/* Returns the command that declares the request's path as its route, or NULL. */
+static const struct command_def *find_declared(const struct registry *registry, struct span path)
 {
+    size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
+    for (size_t i = 0; i < registry_count(registry); i++) {
+        const struct command_def *def = registry_at(registry, i);
+        if (def->guest != NULL && def->guest->route != NULL &&
+            span_is(span_make(path.data + skip, path.len - skip), def->guest->route)) {
+            return def;
+        }
+    }
+    return NULL;
+}
+
+/* Sets x->shop->command, and keeps the definition alive even if a new policy replaces it. Returns
+ * false after responding with an error if guests may not call the command. */
+static bool use_command(struct http_exchange *x, const struct command_def *def)
+{
+    if (def == NULL || def->guest == NULL) {
+        respond_no_route(x, false, false);
+        return false;
+    }
+    x->shop->command = (struct command_def *)def;
+    x->shop->command->refs++;
+    return true;
+}
+
+/* Returns the request's handler, or NULL after responding with an error. */
+static shop_handler find_handler(struct http_exchange *x)
+{
+    const struct registry *registry = service_registry(x->conn->server->o.service);
     bool reads = false, writes = false;
-    for (size_t i = 0; i < ROUTES_COUNT; i++) {
+    for (const struct shop_route *route = routes; route < routes + ROUTES_COUNT; route++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 } };
-        if (!path_matches(routes[i].path, x->in.path, parts)) {
+        if (!path_matches(route->path, x->in.path, parts)) {
             continue;
         }
-        if (method_matches(x, routes[i].method)) {
-            if (percent_decode(parts[0], false, &x->shop->path_id)) {
-                return &routes[i];
-            }
+        if (!method_matches(x, route->method)) {
+            reads = reads || strcmp(route->method, "GET") == 0;
+            writes = writes || strcmp(route->method, "POST") == 0;
+        } else if (!percent_decode(parts[0], false, &x->shop->path_id)) {
             respond_error(x, 400, ERR_BADARG, "", "the URL is malformed");
             return NULL;
+        } else {
+            x->shop->command_name = route->command;
+            bool usable = route->command == NULL ||
+                          use_command(x, registry_find(registry, span_of(route->command)));
+            return usable ? route->run : NULL;
         }
-        reads = reads || strcmp(routes[i].method, "GET") == 0;
-        writes = writes || strcmp(routes[i].method, "POST") == 0;
     }
-    respond_no_route(x, reads, writes);
+    const struct command_def *def = reads || writes ? NULL : find_declared(registry, x->in.path);
+    if (def != NULL && method_matches(x, def->read != READ_NONE ? "GET" : "POST")) {
+        x->shop->command_name = def->name;
+        return use_command(x, def) ? shop_run_command : NULL;
+    }
+    respond_no_route(x, def != NULL ? def->read != READ_NONE : reads,
+                     def != NULL ? def->read == READ_NONE : writes);
     return NULL;
 }
 
@@ -75,19 +101,18 @@ void shop_serve(struct http_exchange *x)
                       "the shop is disabled on this node");
         return;
     }
-    const struct shop_route *route = shop_begin(x) ? find_route(x) : NULL;
+    shop_handler run = shop_begin(x) ? find_handler(x) : NULL;
     struct error e;
     /* The settings stay available on a node that is not current, because they list the other nodes
      * and do not depend on the state. */
-    if (route != NULL && route->run != shop_settings &&
+    if (run != NULL && run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         /* If it is NULL, an error was already sent and x may have been freed. */
-    } else if (route != NULL) {
-        x->shop->route = route;
+    } else if (run != NULL) {
         x->user = (struct policy_user){ .name = span_of(GUEST_USER),
                                         .access = ACCESS_PUBLIC,
                                         .guest = x->shop->guest.customer };
-        x->shop->route->run(x);
+        run(x);
     }
 }

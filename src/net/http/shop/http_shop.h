@@ -7,28 +7,12 @@
 #include "net/page/shown_order.h"
 #include "net/page/visitors.h"
 
-/* Flags of a shop route. */
-enum {
-    SHOP_CUSTOMER = 1, /* The guest is passed as the command's `customer`. */
-    SHOP_OWN = 2,      /* The `order` argument must belong to the guest. */
-    SHOP_CONTACT = 4,  /* The request needs `contact`, which becomes the command's `metadata`. */
-    SHOP_SELLS = 8,    /* The request completes a sale. It is rejected if `web.checkout` is set. */
-    /* The request reserves seats, which count toward the quota of the guest's address. */
-    SHOP_SEATS = 16
-};
-
-struct shop_route {
-    const char *method, *path;
-    void (*run)(struct http_exchange *x);
-    const char *command;   /* The name of the command to run. */
-    const char *arguments; /* The arguments that a guest may pass, each surrounded by spaces. */
-    int access;            /* The access level that the guest gets for this request only. */
-    int flags;
-};
-
 /* The state of one guest request. It is freed with its exchange. */
 struct shop_request {
-    const struct shop_route *route;
+    /* The route's command, or NULL. It has a `guest` declaration, and the request holds a reference
+     * to it. */
+    struct command_def *command;
+    const char *command_name; /* The name under which it is submitted. */
     struct guest guest;
     /* Earlier guests of the same browser, most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
@@ -43,11 +27,11 @@ struct shop_request {
     uint64_t index; /* Log index of the first command's response. */
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
-    char order[ID_BYTES_MAX + 1];     /* The order ID in the request body. */
-    struct shown_order current_order; /* That order, after it has been read. */
+    struct shown_order current_order; /* The guest's order that the request names. */
     /* Name of the provisional hold that counts toward the quotas until the response. */
     char hold[24];
-    uint64_t event_hash; /* Hash of the raw `event` value in the request body. */
+    uint64_t event_hash; /* Hash of the `event` argument. */
+    struct call call;    /* The parsed x->args of a command that is at its own route. */
     unsigned places;
     bool has_code, streams;
 };
@@ -56,7 +40,12 @@ struct shop_request {
 bool shop_is_open(const struct http *h);
 /* Creates x->shop. Returns false after responding with an error. */
 bool shop_begin(struct http_exchange *x);
-bool shop_allows_argument(const struct shop_route *route, struct span argument);
+/* Builds x->args from the URL of a read, and adds the guest as the customer if the command declares
+ * one. Returns false after responding with an error. */
+bool shop_args_from_query(struct http_exchange *x);
+/* Returns whether `allowed` lists every parameter of the query. Otherwise responds with an error.
+ */
+bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
 /* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */
@@ -64,24 +53,24 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
 /* Makes `g` the browser's guest, keeps the current one as an earlier guest, and sets the cookies.
  */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
-/* Submits x->args with the route's access level. */
+/* Submits x->args with the access level that the command declares for guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result);
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result);
 
-/* http_shop_change.c */
-void shop_change(struct http_exchange *x);
+/* http_shop_command.c */
+void shop_run_command(struct http_exchange *x);
 
 /* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
-/* Counts the codes in x->args. */
-bool shop_count_codes(struct http_exchange *x);
-/* Always succeeds for a route that does not book. */
+/* Counts the codes in the call. */
+bool shop_count_codes(struct http_exchange *x, const struct call *call);
+/* Always succeeds for a command that does not book. */
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
-/* Provisionally counts the seats that x->args requests. */
-bool shop_reserve_quota(struct http_exchange *x);
+/* Provisionally counts the seats that the call requests. */
+bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
 /* Replaces the provisional count with the command's result. `order` is the resulting order, if any.
- * Otherwise `granted` means that the guest joined or left a waiting list. */
+ * `granted` means that the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
 /* Adds RateLimit headers for the quotas `from` to `to`. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);

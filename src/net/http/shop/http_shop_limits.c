@@ -11,6 +11,7 @@
 #define WAITING_LIST_MS 3600000 /* How long a waiting list entry counts as a hold. */
 /* How long a provisional hold counts if its client disconnects before the response. */
 #define HOLD_MS         600000
+#define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
 
 static uint64_t now_ms(const struct http_exchange *x)
 {
@@ -50,16 +51,14 @@ bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const 
         what);
 }
 
-/* Counts every argument that follows "--code", even if that is itself the value of another option,
- * so that no code goes uncounted. */
-bool shop_count_codes(struct http_exchange *x)
+bool shop_count_codes(struct http_exchange *x, const struct call *call)
 {
-    const struct span *args = arg_list_spans(&x->args);
     unsigned wait = 0;
-    for (size_t i = 1; args != NULL && wait == 0 && i < x->args.count; i++) {
-        if (span_is(args[i - 1], "--code")) {
-            wait = visitors_count_code(x->conn->server->visitors, x->shop->address, args[i],
-                                       now_ms(x));
+    for (size_t i = 0; wait == 0 && i < call->values_count; i++) {
+        if (strcmp(call->values[i].def->name, "code") == 0) {
+            x->shop->has_code = true;
+            wait = visitors_count_code(x->conn->server->visitors, x->shop->address,
+                                       call->values[i].text, now_ms(x));
         }
     }
     return allow_or_reject(x, QUOTA_CODES, wait, "too many codes were tried");
@@ -72,7 +71,7 @@ static int64_t clamp_count(int64_t n)
     if (n < 0) {
         return 0;
     }
-    return n > GUEST_SEATS_MAX ? GUEST_SEATS_MAX + 1 : n;
+    return n > COUNT_MAX ? COUNT_MAX : n;
 }
 
 /* Returns the count in a ticket argument such as "2=child", or 0 if it is malformed. */
@@ -100,18 +99,13 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     return rc;
 }
 
-/* Counts the seats and standing places that the request asks for. The result is capped at
- * GUEST_SEATS_MAX + 1. */
-static int count_places(struct http_exchange *x, unsigned *places, struct error *e)
+/* Counts the seats and standing places that the call asks for, up to COUNT_MAX. */
+static int count_places(const struct call *call, unsigned *places, struct error *e)
 {
-    struct call call = { 0 };
-    const struct span *args = arg_list_spans(&x->args);
     int64_t sum = 0, events = 1;
-    int rc = args != NULL ? call_parse(service_registry(x->conn->server->o.service), x->args.count,
-                                       args, &call, e)
-                          : error_set(e, ERR_NOMEM, "out of memory");
-    for (size_t i = 0; rc == 0 && i < call.values_count; i++) {
-        const struct call_value *value = &call.values[i];
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < call->values_count; i++) {
+        const struct call_value *value = &call->values[i];
         if (value->def->type == ARG_SEAT) {
             rc = count_seats(value->text, &sum, e);
         } else if (strcmp(value->def->name, "count") == 0) {
@@ -124,9 +118,7 @@ static int count_places(struct http_exchange *x, unsigned *places, struct error 
             }
         }
     }
-    bool many = sum > GUEST_SEATS_MAX || sum * events > GUEST_SEATS_MAX;
-    *places = many ? GUEST_SEATS_MAX + 1 : (unsigned)(sum * events);
-    call_free(&call);
+    *places = (unsigned)clamp_count(clamp_count(sum) * events);
     return rc;
 }
 
@@ -148,17 +140,17 @@ static void release_hold(struct http_exchange *x, const char *name)
 
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
 {
-    return (x->shop->route->flags & SHOP_SELLS) == 0 ||
+    return !x->shop->command->guest->books ||
            shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
-bool shop_reserve_quota(struct http_exchange *x)
+bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 {
     struct http *h = x->conn->server;
     struct shop_request *visit = x->shop;
     struct error e;
     error_clear(&e);
-    if (count_places(x, &visit->places, &e) != 0) {
+    if (count_places(call, &visit->places, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
@@ -181,13 +173,13 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     struct shop_request *visit = x->shop;
     release_hold(x, visit->hold);
     if (order != NULL && order->booked && !visit->current_order.booked &&
-        (visit->route->flags & SHOP_SELLS) != 0) {
+        visit->command->guest->books) {
         visitors_count(x->conn->server->visitors, visit->address, QUOTA_BOOKED, order->seats,
                        now_ms(x));
     }
     if (order != NULL) {
         count_order(x, order);
-    } else if (granted) { /* The guest joined or left a waiting list. */
+    } else if (granted && visit->command->guest->waiting_list) {
         char line[24];
         uint64_t hash =
             hash64_seed(visit->guest.customer, strlen(visit->guest.customer), visit->event_hash);

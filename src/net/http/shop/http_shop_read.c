@@ -90,48 +90,20 @@ void shop_settings(struct http_exchange *x)
 
 /* ---- Commands ------------------------------------------------------------------------------- */
 
-/* Checks that the query has only parameters that the route allows. Otherwise responds with an error
- * and returns false. */
-static bool query_allowed(struct http_exchange *x)
-{
-    struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
-    while (query.len > 0) {
-        const char *end = memchr(query.data, '&', query.len);
-        size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
-        const char *equal = memchr(query.data, '=', n);
-        struct span name = span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : n);
-        if (!shop_allows_argument(x->shop->route, name)) {
-            respond_error(x, 400, ERR_BADARG, "", "guests cannot pass '%.*s' here",
-                          (int)(name.len < 60 ? name.len : 60), name.data);
-            return false;
-        }
-        n += end != NULL;
-        query = span_make(query.data + n, query.len - n);
-    }
-    return true;
-}
-
 static void submit_route_command(struct http_exchange *x, exchange_result_fn on_result)
 {
-    const struct shop_request *visit = x->shop;
-    struct span id = buf_span(&visit->path_id);
-    if (!query_allowed(x) || !args_from_query(x, visit->route->command, &id, id.len > 0)) {
-        return;
+    if (shop_args_from_query(x)) {
+        shop_submit(x, on_result);
     }
-    if ((visit->route->flags & SHOP_CUSTOMER) != 0) {
-        arg_list_add(&x->args, span_of("--customer"));
-        arg_list_add(&x->args, span_of(visit->guest.customer));
-    }
-    shop_submit(x, on_result);
 }
 
 void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if a list element's status is one of `states`. If `paged` is true, the marker at the
- * end of a truncated list also counts. */
-static bool is_visible(struct span element, const char *const *states, bool paged)
+/* Returns true if a list element's status is one of `states`, which may be NULL for none. If
+ * `paged` is true, the marker at the end of a truncated list also counts. */
+static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
     struct span raw;
@@ -143,7 +115,7 @@ static bool is_visible(struct span element, const char *const *states, bool page
         visible = paged && span_is(s.text, "more");
         const char *from = s.p;
         token = json_next(&s);
-        for (const char *const *one = states; status && *one != NULL; one++) {
+        for (char *const *one = states; status && one != NULL && *one != NULL; one++) {
             visible = visible || (token == JSON_STRING && span_is(s.text, *one));
         }
         if (visible || status || !json_skip(&s, token, from, &raw)) {
@@ -156,7 +128,7 @@ static bool is_visible(struct span element, const char *const *states, bool page
 }
 
 /* Appends the elements of `list` that is_visible() accepts to the open JSON array in `out`. */
-static void put_visible(struct buf *out, struct span list, const char *const *states, bool paged)
+static void put_visible(struct buf *out, struct span list, char *const *states, bool paged)
 {
     struct json_scan s;
     json_scan_init(&s, list);
@@ -179,7 +151,7 @@ static void put_visible(struct buf *out, struct span list, const char *const *st
 }
 
 /* Completes the array that is open in x->shop->body and sends it. */
-static void respond_list(struct http_exchange *x, const struct answer *a, const char *const *states)
+static void on_list_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *list = &x->shop->body;
     struct answer page = paging_cached_result(x, a);
@@ -188,23 +160,17 @@ static void respond_list(struct http_exchange *x, const struct answer *a, const 
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_visible(list, a->json, states, true);
+    put_visible(list, a->json, x->shop->command->guest->statuses, true);
     buf_put_u8(list, ']');
     respond_read(x, buf_span(list), list->len, a);
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-static void on_events_result(struct http_exchange *x, const struct answer *a)
-{
-    static const char *const open[] = { "open", NULL };
-    respond_list(x, a, open);
-}
-
 void shop_events(struct http_exchange *x)
 {
     buf_put_u8(&x->shop->body, '[');
-    submit_route_command(x, on_events_result);
+    submit_route_command(x, on_list_result);
 }
 
 /* Writes the `prices` member: the response of the `prices` command without its index, or null if
@@ -254,7 +220,9 @@ void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_resu
 void shop_stream(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
-    if (query_allowed(x) && shop_check_quota(x, QUOTA_STREAMS, 1, "too many streams are open")) {
+    const struct guest_def stream = { .args = (char *[]){ "after", "heartbeat", NULL } };
+    if (shop_check_query(x, &stream) &&
+        shop_check_quota(x, QUOTA_STREAMS, 1, "too many streams are open")) {
         visit->streams = true;
         visitors_count_stream(x->conn->server->visitors, visit->address, true);
         http_stream_open(x, buf_span(&visit->path_id));
@@ -282,17 +250,13 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
     if (owner != NULL && owner != &x->shop->guest) {
         shop_switch_guest(x, *owner); /* /shop/key has to return the key of the order on display. */
     }
-    shown_order_put(&json, a->json, owner != NULL);
+    if (owner != NULL) {
+        shown_order_put_own(&json, a->json);
+    } else {
+        shown_order_put_public(&json, a->json, x->shop->command->guest->public_fields);
+    }
     respond_json(x, buf_span(&json));
     buf_free(&json);
-}
-
-/* A guest does not see released or expired orders, but does see those that the venue cancelled. */
-static const char *const listed_states[] = { "held", "booked", "cancelled", NULL };
-
-static void on_orders_result(struct http_exchange *x, const struct answer *a)
-{
-    respond_list(x, a, listed_states);
 }
 
 static void list_next_guest(struct http_exchange *x);
@@ -303,7 +267,7 @@ static void on_earlier_orders_result(struct http_exchange *x, const struct answe
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_visible(&x->shop->body, a->json, listed_states, false);
+    put_visible(&x->shop->body, a->json, x->shop->command->guest->statuses, false);
     list_next_guest(x);
 }
 
@@ -312,7 +276,7 @@ static void list_next_guest(struct http_exchange *x)
     struct shop_request *visit = x->shop;
     arg_list_clear(&x->args);
     if (visit->unlisted == 0) {
-        submit_route_command(x, on_orders_result);
+        submit_route_command(x, on_list_result);
         return;
     }
     arg_list_add(&x->args, span_of("orders"));

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "net/http/reading/named_arguments.h"
 
 /* One year, so that a buyer keeps access to a ticket bought long in advance. */
 #define COOKIE_S 31536000
@@ -107,11 +108,28 @@ void shop_set_page_cookie(struct http_exchange *x)
 
 /* ---- Request state --------------------------------------------------------------------------- */
 
+/* Returns an empty table of quotas with the profile's limits, or NULL if out of memory. */
+static struct visitors *new_visitors(const struct config_web *web)
+{
+    struct config_guest_limits limits = { 0 };
+    if (web != NULL) {
+        limits = web->guest_limits;
+    }
+    return visitors_new((uint64_t[QUOTAS_COUNT]){
+        [QUOTA_CHANGES] = limits.changes,
+        [QUOTA_HOLDS] = limits.holds,
+        [QUOTA_SEATS] = limits.seats,
+        [QUOTA_CODES] = limits.codes,
+        [QUOTA_STREAMS] = limits.streams,
+        [QUOTA_BOOKED] = limits.booked,
+    });
+}
+
 bool shop_begin(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     if (h->visitors == NULL) {
-        h->visitors = visitors_new();
+        h->visitors = new_visitors(h->o.web);
     }
     x->shop = h->visitors != NULL ? mem_zalloc(sizeof *x->shop) : NULL;
     if (x->shop == NULL) {
@@ -142,6 +160,8 @@ void shop_free(struct http_exchange *x)
     if (visit->streams) {
         visitors_count_stream(h->visitors, visit->address, false);
     }
+    command_def_free(visit->command);
+    call_free(&visit->call);
     buf_free(&visit->path_id);
     buf_free(&visit->body);
     mem_free(visit);
@@ -152,7 +172,7 @@ void shop_free(struct http_exchange *x)
 
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
-    x->user.access = x->shop->route->access;
+    x->user.access = x->shop->command->guest->access;
     exchange_submit(x, on_result);
 }
 
@@ -166,14 +186,54 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
     exchange_submit(x, on_result);
 }
 
-bool shop_allows_argument(const struct shop_route *route, struct span argument)
+bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
-    const char *at = route->arguments;
-    while (argument.len > 0 && (at = strchr(at, ' ')) != NULL) {
-        at++;
-        if (strncmp(at, argument.data, argument.len) == 0 && at[argument.len] == ' ') {
-            return true;
+    struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
+    while (query.len > 0) {
+        const char *end = memchr(query.data, '&', query.len);
+        size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
+        const char *equal = memchr(query.data, '=', n);
+        struct span name = span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : n);
+        if (!guest_may_pass(allowed, name)) {
+            respond_error(x, 400, ERR_BADARG, "", "guests cannot pass '%.*s' here",
+                          (int)(name.len < 60 ? name.len : 60), name.data);
+            return false;
         }
+        n += end != NULL;
+        query = span_make(query.data + n, query.len - n);
     }
-    return false;
+    return true;
+}
+
+bool shop_args_from_query(struct http_exchange *x)
+{
+    const struct shop_request *visit = x->shop;
+    const struct guest_def *guest = visit->command->guest;
+    struct span id = buf_span(&visit->path_id), query = x->in.query;
+    if (!shop_check_query(x, guest)) {
+        return false;
+    }
+    if (guest->customer == NULL || paging_has_cursor(x)) {
+        if (!args_from_query(x, visit->command_name, &id, id.len > 0)) {
+            return false;
+        }
+        if (guest->customer != NULL) { /* Only `orders` has cursors. */
+            arg_list_add(&x->args, span_of("--customer"));
+            arg_list_add(&x->args, span_of(x->user.guest));
+        }
+        return true;
+    }
+    struct buf full = BUF_INIT;
+    struct error e = { 0 };
+    buf_printf(&full, "%s=%s&%.*s", guest->customer, x->user.guest, SPAN_ARG(query));
+    arg_list_clear(&x->args);
+    arg_list_add(&x->args, span_of(visit->command_name));
+    int rc = full.failed ? error_set(&e, ERR_NOMEM, "out of memory")
+                         : named_arguments_query(visit->command, &id, id.len > 0, buf_span(&full),
+                                                 &x->args, &e);
+    buf_free(&full);
+    if (rc != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
+    }
+    return rc == 0;
 }

@@ -128,7 +128,7 @@ static void job_done(uv_work_t *w, int status)
 {
     struct auth_job *j = w->data;
     struct resp *r = j->server;
-    struct policy_user user = { { "", 0 }, 0, NULL };
+    struct policy_user user = { .name = { "", 0 } };
     (void)status;
     if (j->password_ok) {
         access_cache_password(r->o.access, view(&j->name), view(&j->password), &user);
@@ -144,7 +144,7 @@ static void start_next_job(struct resp *r)
 {
     while (r->auth_jobs.first != NULL) {
         struct auth_job *j = r->auth_jobs.first;
-        struct policy_user user = { { "", 0 }, 0, NULL };
+        struct policy_user user = { .name = { "", 0 } };
         enum access_result v =
             j->conn == NULL ? ACCESS_DENIED
                             : access_check(r->o.access, view(&j->name), view(&j->password), &user);

@@ -62,10 +62,27 @@ static int push_definition_location(lua_State *L)
     return 1;
 }
 
-/* Copies `since` from the commands of the compiled-in `file` to their overrides in the table at
- * `to`. An override that was copied from a release before 0.3.0 does not declare it, and would
- * otherwise take its name away from a user's command. [-0, +0] MAY_RAISE */
-static void inherit_since(lua_State *L, int to, const struct embed_file *file)
+void builtins_inherit_guest(lua_State *L, int copy, int originals)
+{
+    int top = lua_gettop(L);
+    copy = lua_absindex(L, copy);
+    originals = lua_absindex(L, originals);
+    if (lua_getfield(L, copy, "guest") == LUA_TNIL &&
+        lua_getfield(L, copy, "name") == LUA_TSTRING && lua_rawget(L, originals) == LUA_TTABLE &&
+        lua_getfield(L, -1, "since") == LUA_TSTRING &&
+        (span_is(vm_to_span(L, -1), "0.1.0") || span_is(vm_to_span(L, -1), "0.2.0")) &&
+        lua_getfield(L, -2, "guest") == LUA_TTABLE) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "inherited");
+        lua_setfield(L, copy, "guest");
+    }
+    lua_settop(L, top);
+}
+
+/* Copies `since` and `guest` from the commands of the compiled-in `file` to their overrides in the
+ * table at `to`. An override that was copied from a release before 0.3.0 does not declare them, and
+ * would otherwise take its name away from a user's command. [-0, +0] MAY_RAISE */
+static void inherit_declarations(lua_State *L, int to, const struct embed_file *file)
 {
     struct error e;
     lua_newtable(L);
@@ -80,6 +97,9 @@ static void inherit_since(lua_State *L, int to, const struct embed_file *file)
         if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, -1, "since") == LUA_TNIL) {
             lua_getfield(L, -3, "since");
             lua_setfield(L, -3, "since");
+        }
+        if (lua_istable(L, originals + 3)) {
+            builtins_inherit_guest(L, originals + 3, originals);
         }
     }
     lua_pop(L, 1);
@@ -96,7 +116,7 @@ static void open_commands(lua_State *L)
             lua_call(L, 0, 1);
             command_table_add(L, to, f->name, 2);
             if (engine_of(vm_of(L))->lua_dir != NULL) {
-                inherit_since(L, to, f);
+                inherit_declarations(L, to, f);
             }
         }
     }

@@ -277,6 +277,9 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
         if (out->count == LOAD_DEFS_MAX) {
             luaL_error(L, "the policy has more than %d commands", LOAD_DEFS_MAX);
         }
+        lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->builtin_commands);
+        builtins_inherit_guest(L, -2, -1);
+        lua_pop(L, 1);
         if (command_def_from_lua(L, lua_gettop(L), COMMAND_TRANSACTION, &def, &e) != 0) {
             luaL_error(L, "%s", e.message);
         }

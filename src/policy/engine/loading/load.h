@@ -29,6 +29,10 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
+/* Gives the command table at `copy` the `guest` declaration of the command with the same name in
+ * the table at `originals`, unless it has its own. Only commands that were released without such a
+ * declaration pass it on, because stored policies may contain copies of them. [-0, +0] */
+void builtins_inherit_guest(lua_State *L, int copy, int originals);
 
 /* ---- `require` (modules.c) ------------------------------------------------------------------- */
 

@@ -1,0 +1,63 @@
+--- Validates the contact details that a guest enters in the shop. They are printed on tickets and lists and used to
+--- send email, so characters with a special meaning there are rejected.
+local M = {}
+
+local NAME_BYTES_MAX = 200
+local EMAIL_BYTES_MAX, EMAIL_LOCAL_BYTES_MAX = 254, 64 -- From RFC 5321.
+local LANGUAGE_BYTES_MAX = 35 -- RFC 5646 recommends supporting tags of this length.
+local JSON_BYTES_MAX = 16384
+
+local FIELD_TYPES = { name = "string", email = "string", language = "string", consent = "boolean" }
+
+local function is_name(text)
+    return #text <= NAME_BYTES_MAX and text:find "[^ ]" and not text:find "[\0-\31\127]"
+end
+
+-- Returns whether the text has at least two labels, each made of letters, digits and inner hyphens.
+local function is_domain(text)
+    for label in (text .. "."):gmatch "([^.]*)%." do
+        if not label:find "^[%w\128-\255%-]+$" or label:find "^%-" or label:find "%-$" then return false end
+    end
+    return text:find(".", 1, true) ~= nil
+end
+
+-- Returns whether the text is an address that <input type="email"> accepts, with a dot in its domain.
+local function is_email(text)
+    if #text > EMAIL_BYTES_MAX then return false end
+    local user, domain = text:match '^([^\0- \127"(),:;<>@%[\\%]]+)@(.*)$'
+    return user and #user <= EMAIL_LOCAL_BYTES_MAX and is_domain(domain)
+end
+
+local function is_language(text) return #text <= LANGUAGE_BYTES_MAX and text:find "^%a%a[%w%-]*$" end
+
+-- Returns an error message if the decoded contact is invalid, and nil otherwise.
+local function contact_error(contact)
+    for key, value in pairs(contact) do
+        if not FIELD_TYPES[key] then return ("unknown field '%s'"):format(tostring(key):sub(1, 60)) end
+        if type(value) ~= FIELD_TYPES[key] then
+            return "name, email and language must be strings, and consent must be true"
+        end
+    end
+    if not is_name(contact.name or "") then return ("a name of up to %d bytes is required"):format(NAME_BYTES_MAX) end
+    if not is_email(contact.email or "") then return "an email address such as ann@example.org is required" end
+    if not contact.consent then return "consent is required to store these details" end
+    if (contact.language or "") ~= "" and not is_language(contact.language) then
+        return "language must be a tag such as en or pt-BR"
+    end
+end
+
+--- Validates a guest's contact details and returns them in their stored form, or returns nil and an error message.
+---@param text string A JSON object with `name`, `email`, `consent` and optionally `language`.
+---@return string|nil json
+---@return string|nil message
+function M.normalize(text)
+    if #text > JSON_BYTES_MAX or not text:find "^%s*{" then return nil, "expected an object with a name and an email" end
+    local decoded, contact = pcall(require("engine.cjson").decode, text) -- Unlike json, cjson keeps null members.
+    local problem = not decoded and "the JSON is not valid" or contact_error(contact)
+    if problem then return nil, problem end
+    local language = (contact.language or "") ~= "" and ',"language":' .. json.encode(contact.language) or ""
+    return ('{"name":%s,"email":%s%s,"consent":true}'):format(json.encode(contact.name), json.encode(contact.email),
+        language)
+end
+
+return M

@@ -1,0 +1,261 @@
+/* Runs a command at the route that its `guest` declaration gives it.
+ *
+ * 1. Check the request against the declared arguments. The server supplies the customer, and the
+ *    validated contact details.
+ * 2. Check that the order belongs to one of this browser's guests, and check the quotas of the
+ *    guest's address.
+ * 3. Run the command, update the quotas and respond.
+ *
+ * The transaction checks the order's owner again, because staff may transfer the order in between.
+ * The check in step 2 is the only one if the leader runs an older version. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/json_read.h"
+#include "net/http/shop/http_shop.h"
+#include "policy/policy.h"
+
+static uint64_t now_ms(const struct http_exchange *x)
+{
+    struct env *env = x->conn->server->o.env;
+    return env->ops->mono_ms(env);
+}
+
+/* ---- The body ------------------------------------------------------------------------------- */
+
+static int reject_argument(const struct guest_def *guest, struct span name, struct error *e)
+{
+    struct buf names = BUF_INIT;
+    for (char **arg = guest->args; *arg != NULL; arg++) {
+        buf_printf(&names, " %s", *arg);
+    }
+    (void)error_set(e, ERR_BADARG, "guests cannot pass '%.*s' here",
+                    (int)(name.len < 60 ? name.len : 60), name.data);
+    error_hint(e, "possible:%.*s%s", SPAN_ARG(buf_span(&names)),
+               guest->contact != NULL ? " contact" : "");
+    buf_free(&names);
+    return e->code;
+}
+
+/* Copies one member of the request body to the command's arguments in visit->body, if guests may
+ * pass it. The member `contact` is returned in *contact instead. */
+static int copy_member(struct shop_request *visit, struct json_scan *s, struct span *contact,
+                       struct error *e)
+{
+    const struct guest_def *guest = visit->command->guest;
+    bool is_contact = guest->contact != NULL && span_is(s->text, "contact");
+    struct span raw;
+    if (!is_contact && !guest_may_pass(guest, s->text)) {
+        return reject_argument(guest, s->text, e);
+    }
+    if (!is_contact) {
+        json_put_comma(&visit->body);
+        json_put_string(&visit->body, s->text);
+        buf_put_u8(&visit->body, ':');
+    }
+    const char *from = s->p;
+    if (!json_skip(s, json_next(s), from, &raw)) {
+        *e = s->error;
+        return e->code;
+    }
+    if (is_contact) {
+        *contact = raw;
+    } else {
+        buf_put(&visit->body, raw.data, raw.len);
+    }
+    return 0;
+}
+
+static int read_members(struct shop_request *visit, struct span json, struct span *contact,
+                        struct error *e)
+{
+    struct json_scan s;
+    int rc = 0;
+    json_scan_init(&s, json);
+    enum json_token token = json_next(&s);
+    if (token != JSON_OBJECT && token != JSON_FAILED) {
+        rc = error_set(e, ERR_BADARG, "the arguments must be a JSON object: {\"name\": value}");
+    }
+    while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
+        rc = copy_member(visit, &s, contact, e);
+    }
+    if (rc == 0 && (token == JSON_FAILED || json_next(&s) != JSON_DONE)) {
+        *e = s.error;
+        rc = e->code;
+    }
+    json_scan_free(&s);
+    return rc;
+}
+
+/* Builds the command's JSON arguments in visit->body from the request body. */
+static int read_body(struct http_exchange *x, struct span json, struct error *e)
+{
+    struct shop_request *visit = x->shop;
+    const struct guest_def *guest = visit->command->guest;
+    struct span contact = SPAN_EMPTY;
+    buf_clear(&visit->body);
+    buf_put_u8(&visit->body, '{');
+    int rc = read_members(visit, json.len > 0 ? json : span_of("{}"), &contact, e);
+    if (rc == 0 && guest->contact != NULL && contact.len == 0) {
+        rc = error_set(e, ERR_BADARG,
+                       "contact: {\"name\", \"email\", \"consent\": true} is required");
+    } else if (rc == 0 && guest->contact != NULL) {
+        json_put_key(&visit->body, guest->contact);
+        rc = policy_check_contact(service_policy(x->conn->server->o.service), contact, &visit->body,
+                                  e);
+    }
+    if (guest->customer != NULL) {
+        json_field_string(&visit->body, guest->customer, span_of(x->user.guest));
+    }
+    buf_put_u8(&visit->body, '}');
+    return rc == 0 && visit->body.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
+}
+
+/* Derives the request ID from the Idempotency-Key and the guest's customer ID. Request IDs are
+ * shared by all clients of the cluster, so this keeps one guest from using another client's ID. */
+static bool derive_request_id(struct http_exchange *x)
+{
+    struct shop_request *visit = x->shop;
+    char given[ID_BYTES_MAX + 1], text[2 * ID_BYTES_MAX], digest[SHA256_HEX_BYTES];
+    size_t len;
+    if (!read_idempotency_key(x, given, &len)) {
+        return false;
+    }
+    if (len > 0) {
+        int n = snprintf(text, sizeof text, "%s %.*s", visit->guest.customer, (int)len, given);
+        hash_sha256_hex(text, (size_t)n, digest);
+        visit->key_len = (size_t)snprintf(visit->key, sizeof visit->key, "shop-%.40s", digest);
+    }
+    return true;
+}
+
+/* Builds x->args from the request's body. Returns false after responding with an error. */
+static bool args_from_body(struct http_exchange *x)
+{
+    struct shop_request *visit = x->shop;
+    struct span json;
+    struct error e = { 0 };
+    if (!derive_request_id(x) || !read_json_body(x, &json)) {
+        return false;
+    }
+    if (read_body(x, json, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
+        return false;
+    }
+    return args_from_json(x, span_of(visit->command_name), buf_span(&visit->body),
+                          span_make(visit->key, visit->key_len));
+}
+
+/* Builds x->args and visit->call from the request, and checks them against the declaration. Returns
+ * false after responding with an error. */
+static bool parse_request(struct http_exchange *x)
+{
+    struct shop_request *visit = x->shop;
+    struct error e = { 0 };
+    if (!(visit->command->read != READ_NONE ? shop_args_from_query(x) : args_from_body(x))) {
+        return false;
+    }
+    const struct span *args = arg_list_spans(&x->args);
+    int rc = args != NULL ? call_parse(service_registry(x->conn->server->o.service), x->args.count,
+                                       args, &visit->call, &e)
+                          : error_set(&e, ERR_NOMEM, "out of memory");
+    if (rc != 0 || guest_check_call(&visit->call, x->user.guest, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
+        return false;
+    }
+    return true;
+}
+
+/* ---- The command ---------------------------------------------------------------------------- */
+
+static void on_command_result(struct http_exchange *x, const struct answer *a)
+{
+    struct shop_request *visit = x->shop;
+    struct shown_order order;
+    bool is_order = a->code == 0 && shown_order_read(a, &order);
+    shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
+    shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
+    if (!visit->had_cookie || is_order) { /* The cookie must last as long as the newest ticket. */
+        shop_put_cookies(x);
+    }
+    if (a->code != 0) {
+        respond_problem(x, problem_status(a->error, visit->key_len > 0), a->error, a->fields);
+    } else if (is_order) {
+        struct buf json = BUF_INIT;
+        shown_order_put_own(&json, a->json);
+        respond_json(x, buf_span(&json));
+        buf_free(&json);
+    } else {
+        respond_json(x, a->json);
+    }
+}
+
+/* Submits x->args if the quotas allow it. */
+static void submit_command(struct http_exchange *x)
+{
+    struct shop_request *visit = x->shop;
+    const struct call_value *event = call_value(&visit->call, "event");
+    visit->event_hash = event != NULL ? hash64(event->text.data, event->text.len) : 0;
+    if (shop_count_codes(x, &visit->call) &&
+        (!visit->command->guest->reserves || shop_reserve_quota(x, &visit->call)) &&
+        (visit->current_order.booked || shop_check_booking_quota(x, visit->current_order.seats))) {
+        shop_submit(x, on_command_result);
+    }
+}
+
+/* Runs the command as the owner of the order in `a`, if that is one of this browser's guests.
+ * Anyone who has an order's URL can view it, but only its owner can change it. */
+static void on_order_read(struct http_exchange *x, const struct answer *a)
+{
+    struct shop_request *visit = x->shop;
+    if (a->code != 0) {
+        respond_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    const struct guest *owner = shown_order_read(a, &visit->current_order)
+                                    ? shop_find_guest(visit, visit->current_order.customer)
+                                    : NULL;
+    if (owner == NULL) {
+        respond_error(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
+                      "this order belongs to another guest");
+    } else if (visit->command->guest->held && !visit->current_order.held) {
+        respond_error(x, 0, ERR_CONFLICT, "", "this is possible only while the order is held");
+    } else {
+        x->user.guest = owner->customer;
+        if (parse_request(x)) { /* Reading the order has replaced x->args. */
+            submit_command(x);
+        }
+    }
+}
+
+void shop_run_command(struct http_exchange *x)
+{
+    struct http *h = x->conn->server;
+    struct shop_request *visit = x->shop;
+    const struct guest_def *guest = visit->command->guest;
+    if (guest->books && h->o.web != NULL && h->o.web->checkout != NULL) {
+        respond_error(x, 403, ERR_NOPERM, h->o.web->checkout,
+                      "this shop uses an external checkout");
+        return;
+    }
+    if (visit->command->read == READ_NONE) {
+        if (!shop_check_quota(x, QUOTA_CHANGES, 1, "too many requests")) {
+            return;
+        }
+        visitors_count(h->visitors, visit->address, QUOTA_CHANGES, 1, now_ms(x));
+    }
+    if (!parse_request(x)) {
+        return;
+    }
+    const struct call_value *order =
+        guest->order != NULL ? call_value(&visit->call, guest->order) : NULL;
+    if (order != NULL) {
+        shop_read_order(x, order->text, on_order_read);
+    } else if (guest->order != NULL && visit->command->read == READ_NONE) {
+        respond_error(x, 400, ERR_BADARG, "", "%s: an order id is required", guest->order);
+    } else {
+        submit_command(x);
+    }
+}
