@@ -410,6 +410,8 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_EMIT: return 0;
     case EFFECT_CHART_REMOVE: return chart_remove(m, op);
     case EFFECT_EVENT_RECHART: return event_rechart(m, op);
+    case EFFECT_LEDGER: return model_ledger(m, op);
+    default: break; /* The other effects have tests of their own. */
     }
     return ERROR_BIT(ERR_INTERNAL);
 }

@@ -28,7 +28,8 @@ enum {
     M_RESULTS = 64, /* Stored results. The test never exceeds this number. */
     M_RECORDS = 3,
     M_POLICIES = 16,
-    M_PLACES = 8, /* Places per order. */
+    M_PAYMENTS = 4, /* Payments per order. The test never exceeds this number. */
+    M_PLACES = 8,   /* Places per order. */
 };
 
 /* A chart layout. It maps seat and area numbers to indexes in the pools of names. */
@@ -79,10 +80,21 @@ struct m_policy {
     uint64_t time;
 };
 
+/* The money of one order. All members have 64 bits, so that there is no padding to compare. */
+struct m_money {
+    uint64_t order_serial, currency; /* The serial is 0 if the order has no ledger entries. */
+    int64_t refunded;
+    struct m_share {
+        uint64_t payment;
+        int64_t paid, owed;
+    } shares[M_PAYMENTS];
+};
+
 struct model {
     uint64_t time, index, next_serial;
     uint32_t next_event;
     struct m_order orders[M_ORDERS];
+    struct m_money money[M_ORDERS]; /* Read it with model_money(). */
     struct m_event events[M_EVENTS];
     uint8_t charts[M_CHARTS]; /* Layout + 1, or 0 if the chart does not exist. */
     uint8_t kv[M_KEYS], records[M_RECORDS];
@@ -119,6 +131,7 @@ enum seat_status model_seat(const struct model *m, const struct m_event *ev, uin
 struct area_use model_area(const struct model *m, const struct m_event *ev, uint32_t area);
 /* Returns NULL if there is no such event. */
 const struct m_event *model_event(const struct model *m, uint32_t number);
+struct m_money model_money(const struct model *m, unsigned order);
 static inline bool model_live(const struct m_order *o)
 {
     return o->used && o->status <= ORDER_BOOKED;
@@ -144,6 +157,8 @@ uint64_t model_finish(struct model *m, const struct m_op *op);
 uint64_t model_reseat(struct model *m, const struct m_op *op);
 uint64_t model_split(struct model *m, const struct m_op *op);
 uint64_t model_amend_or_drop(struct model *m, const struct m_op *op);
+/* Both orders must exist. For a payment, op->number is the serial that the entry will get. */
+uint64_t model_ledger(struct model *m, const struct m_op *op);
 uint64_t model_give(struct model *m, const struct m_op *op);
 uint64_t model_forget(struct model *m, const struct m_op *op);
 

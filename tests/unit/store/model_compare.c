@@ -1,5 +1,7 @@
 #include "unit/store/model_compare.h"
 
+#include "store/ledger/ledger.h"
+
 struct span pick(const char *const *pool, unsigned i) { return span_of(pool[i]); }
 
 const char *const customers[M_CUSTOMERS] = {
@@ -322,12 +324,35 @@ static void compare_results(const struct store *s, const struct model *m)
     }
 }
 
+/* Compares an order's totals, its share of each payment, and whether it is listed as owed a refund.
+ */
+static void compare_money(const struct store *s, const struct model *m, unsigned i)
+{
+    struct m_money money = model_money(m, i);
+    uint32_t newest = m->orders[i].used ? ledger_newest(s, order_text(i)) : 0;
+    SAME((newest == 0) == (money.order_serial == 0), "order %u: whether it has ledger entries", i);
+    if (newest == 0) {
+        return;
+    }
+    struct ledger_account left = order_account(s, store_order(s, order_text(i)));
+    SAME((ledger_next_owing(s, newest - 1) == newest) == (left.owed > 0), "order %u: owing", i);
+    for (const struct m_share *p = money.shares; p < money.shares + M_PAYMENTS; p++) {
+        struct payment_share share = ledger_share(s, newest, (uint32_t)p->payment);
+        SAME(share.paid == p->paid && share.owed == p->owed, "order %u: a payment's share", i);
+        left.paid -= p->paid;
+        left.owed -= p->owed;
+    }
+    SAME(left.paid == 0 && left.owed == 0 && left.refunded == money.refunded, "order %u: totals",
+         i);
+}
+
 void compare_all(const struct store *s, const struct model *m)
 {
     uint64_t live = 0, ended = 0, kv = 0;
     SAME(store_time_ms(s) == m->time && store_index(s) == m->index, "time or index");
     for (unsigned i = 0; i < M_ORDERS; i++) {
         compare_order(s, m, i);
+        compare_money(s, m, i);
         live += model_live(&m->orders[i]);
         ended += m->orders[i].used && !model_live(&m->orders[i]);
     }

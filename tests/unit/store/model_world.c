@@ -145,6 +145,7 @@ static const struct {
     { EFFECT_EVENT_SET, 30 },   { EFFECT_EVENT_REMOVE, 8 },   { EFFECT_CHART_PUT, 10 },
     { EFFECT_POLICY_PUT, 4 },   { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
     { EFFECT_CHART_REMOVE, 4 }, { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
+    { EFFECT_LEDGER, 40 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 
@@ -273,6 +274,26 @@ static void random_order_op(struct world *w, struct m_op *op)
     }
 }
 
+/* Builds a payment, or a refund or transfer of one of the order's payments. If the model cannot
+ * hold the result, the operation becomes an emit, which changes nothing. */
+static void random_ledger_op(struct world *w, struct m_op *op)
+{
+    for (int tries = 0; tries < 8 && model_money(&w->m, op->order).order_serial == 0; tries++) {
+        op->order = random_order(w, USED);
+    }
+    op->order2 = random_order(w, USED);
+    struct m_money money = model_money(&w->m, op->order);
+    op->code = money.order_serial == 0 ? LEDGER_PAYMENT : (int)(LEDGER_PAYMENT + below(w, 4));
+    op->number = op->code == LEDGER_PAYMENT ? ledger_count(w->s) + 1
+                                            : (uint32_t)money.shares[one_in(w, 4)].payment;
+    op->price = (int64_t)below(w, op->code == LEDGER_PAYMENT ? 40 : 12) - 1;
+    if (!w->m.orders[op->order].used || !w->m.orders[op->order2].used ||
+        money.shares[M_PAYMENTS - 1].payment != 0 ||
+        model_money(&w->m, op->order2).shares[M_PAYMENTS - 1].payment != 0) {
+        op->kind = EFFECT_EMIT;
+    }
+}
+
 static void random_op(struct world *w, struct m_op *op)
 {
     memset(op, 0, sizeof *op);
@@ -315,6 +336,8 @@ static void random_op(struct world *w, struct m_op *op)
     op->price = (int64_t)below(w, 100000) - 1000;
     if (op->kind == EFFECT_EVENT_RECHART) {
         random_seats(w, op);
+    } else if (op->kind == EFFECT_LEDGER) {
+        random_ledger_op(w, op);
     } else if (op->kind == EFFECT_BLOCK || op->kind == EFFECT_UNBLOCK) {
         random_places(w, op);
     } else if ((op->kind >= EFFECT_TAKE && op->kind <= EFFECT_SPLIT) ||
@@ -379,6 +402,7 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
         f->id = pick(events, op->event);
         f->id2 = pick(charts, op->chart);
         break;
+    case EFFECT_LEDGER:
     case EFFECT_SPLIT: f->id2 = order_text(op->order2); break;
     case EFFECT_RESEAT: f->id2 = op->exchange ? order_text(op->order2) : span_make("", 0); break;
     case EFFECT_BLOCK: f->text = pick(types, op->text); break;

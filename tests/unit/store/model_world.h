@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "lib/rng.h"
 #include "model_compare.h"
+#include "store/ledger/ledger.h"
 
 #define FLIGHTS_MAX 3
 #define HISTORY_MAX 4096
@@ -39,7 +40,7 @@ struct snapshot_run {
 struct world {
     struct rng r;
     uint64_t seed, ops, out_of_memory;
-    uint64_t accepted[EFFECT_GIVE + 1], rejected[EFFECT_GIVE + 1];
+    uint64_t accepted[EFFECT_LEDGER + 1], rejected[EFFECT_LEDGER + 1];
     struct store *s, *replica;
     struct model m;
     struct flight flights[FLIGHTS_MAX];

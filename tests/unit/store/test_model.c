@@ -422,7 +422,7 @@ static void test_store_equals_model(void **state)
     (void)state;
     static struct world w;
     uint64_t only = rng_seed_from_env(0), total = 0, out_of_memory = 0;
-    uint64_t accepted[EFFECT_GIVE + 1] = { 0 }, rejected[EFFECT_GIVE + 1] = { 0 };
+    uint64_t accepted[EFFECT_LEDGER + 1] = { 0 }, rejected[EFFECT_LEDGER + 1] = { 0 };
     int64_t live = mem_test_live();
     for (uint64_t seed = only != 0 ? only : 1; seed < (only != 0 ? only + 1 : 1 + ROUNDS); seed++) {
         setup(&w, seed);
@@ -431,7 +431,7 @@ static void test_store_equals_model(void **state)
         }
         total += w.ops;
         out_of_memory += w.out_of_memory;
-        for (size_t k = 0; k <= EFFECT_GIVE; k++) {
+        for (size_t k = 0; k <= EFFECT_LEDGER; k++) {
             accepted[k] += w.accepted[k];
             rejected[k] += w.rejected[k];
         }
@@ -447,6 +447,7 @@ static void test_store_equals_model(void **state)
                       (unsigned long long)accepted[kind], (unsigned long long)rejected[kind]);
         assert_true(accepted[kind] >= 100 && (always_accepted || rejected[kind] >= 100));
     }
+    assert_true(accepted[EFFECT_LEDGER] >= 100 && rejected[EFFECT_LEDGER] >= 100);
     print_message("%llu times out of memory\n", (unsigned long long)out_of_memory);
     assert_true(total >= ROUND_OPS && out_of_memory >= 20);
 }

@@ -1,0 +1,132 @@
+/* Tests what the model in test_model.c does not cover: sale lines, lookups across pages, orders
+ * that have been dropped, and the detection of damaged entries. */
+#include "store/ledger/ledger.h"
+#include "store/store_impl.h"
+#include "unit/store/kit.h"
+
+static int record(struct kit *k, const char *id, enum ledger_kind kind, int64_t amount,
+                  uint32_t payment)
+{
+    return kit_do(k, (struct effect){ .kind = EFFECT_LEDGER,
+                                      .id = sp(id),
+                                      .code = (int)kind,
+                                      .price = amount,
+                                      .number = payment });
+}
+
+static struct ledger_entry newest_entry(const struct kit *k)
+{
+    struct ledger_entry entry;
+    ledger_read(k->s, ledger_count(k->s), &entry);
+    return entry;
+}
+
+static int64_t tickets_in(struct ledger_entry entry)
+{
+    struct ledger_line line;
+    int64_t count = 0;
+    while (ledger_next_line(&entry, &line)) {
+        count += line.count;
+    }
+    return count;
+}
+
+static void test_sale_lines_record_only_the_difference(void **state)
+{
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2 FLOOR*3", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_SALE, 0, 0), 0);
+    assert_int_equal(tickets_in(newest_entry(k)), 5);
+    assert_int_equal(record(k, "o1", LEDGER_SALE, 0, 0), 0);
+    assert_int_equal(ledger_count(k->s), 1);
+    assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "1", "A1 FLOOR*1"),
+                     0);
+    assert_int_equal(record(k, "o1", LEDGER_SALE, 0, 0), 0);
+    assert_int_equal(tickets_in(newest_entry(k)), -2);
+}
+
+static void test_owed_refund_outlives_its_order(void **state)
+{
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_PAYMENT, 900, 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_REFUND_OWED, 900, 1), 0);
+    assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "1", ""), 0);
+    assert_int_equal(kit_do(k, (struct effect){ .kind = EFFECT_ORDER_DROP, .id = sp("o1") }), 0);
+    assert_int_equal(ledger_newest(k->s, sp("o1")), 2);
+    assert_int_equal(ledger_next_owing(k->s, 0), 2);
+    assert_rejected(k, record(k, "o1", LEDGER_REFUND, 901, 1), ERR_CONFLICT,
+                    "order o1 has only 900 left of payment 1");
+    assert_int_equal(record(k, "o1", LEDGER_REFUND, 900, 1), 0);
+    assert_int_equal(ledger_next_owing(k->s, 0), 0);
+    assert_int_equal(record(k, "o2", LEDGER_PAYMENT, 1, 0), ERR_NOTFOUND);
+}
+
+static void test_period_includes_backdated_entries_on_any_page(void **state)
+{
+    struct kit *k = *state;
+    struct ledger_entry entry = { 0 };
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
+    for (uint32_t serial = 1; serial <= 1000; serial++) {
+        struct effect f = { .kind = EFFECT_LEDGER,
+                            .id = sp("o1"),
+                            .code = LEDGER_PAYMENT,
+                            .price = 1,
+                            .time_ms = serial == 256 || serial == 769 ? 5000 : 0 };
+        assert_int_equal(kit_do(k, f), 0);
+    }
+    assert_true(ledger_next_in_period(k->s, 0, 5000, 5001, &entry) && entry.serial == 256);
+    assert_true(ledger_next_in_period(k->s, 256, 5000, 5001, &entry) && entry.serial == 769);
+    assert_false(ledger_next_in_period(k->s, 769, 5000, 5001, &entry));
+    assert_false(ledger_next_in_period(k->s, 0, 0, 5000, &entry));
+}
+
+/* Appends a changed copy of the newest entry without the checks of an effect. */
+static void forge(struct kit *k, enum ledger_kind kind, int64_t amount, int64_t paid)
+{
+    struct ledger_entry entry = newest_entry(k);
+    struct buf bytes = BUF_INIT;
+    entry.previous = entry.serial++;
+    entry.kind = kind;
+    entry.amount = amount;
+    entry.account.paid = paid;
+    ledger_encode(&entry, &bytes);
+    assert_int_equal(ledger_load(k->s, buf_span(&bytes), &k->e), 0);
+    buf_free(&bytes);
+}
+
+static void test_check_names_the_broken_invariant(void **state)
+{
+    static const struct {
+        enum ledger_kind kind;
+        int64_t amount, paid;
+        const char *message;
+    } cases[] = {
+        { LEDGER_REFUND_OWED, 100, 900, "totals do not add up" },
+        { LEDGER_REFUND, 901, 0, "has only 900 left" },
+        { LEDGER_TRANSFER_OUT, 100, 800, "no order receives" },
+        { LEDGER_TRANSFER_IN, 100, 1000, "needs two orders" },
+        { LEDGER_PAYMENT, 100, 1000, "invariant L5" },
+    };
+    struct kit *k = *state;
+    assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
+    assert_int_equal(record(k, "o1", LEDGER_PAYMENT, 900, 0), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        forge(k, cases[i].kind, cases[i].amount, cases[i].paid);
+        assert_int_equal(store_check(k->s, &k->e), ERR_CORRUPT);
+        assert_non_null(strstr(k->e.message, cases[i].message));
+        ledger_link(k->s, 0, 1, false, false);
+    }
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(test_sale_lines_record_only_the_difference),
+        TEST(test_owed_refund_outlives_its_order),
+        TEST(test_period_includes_backdated_entries_on_any_page),
+        TEST(test_check_names_the_broken_invariant),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
