@@ -1,8 +1,12 @@
---- The check-in commands `admit` and `admissions`. engine/admissions.lua describes what they store.
+--- The check-in commands `scan`, `admit` and `admissions`. engine/scans.lua and engine/admissions.lua describe what
+--- they store.
 local helpers = require "engine.order_helpers"
 
--- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
+-- These modules are loaded on use, because a copy of this file must load on older nodes that lack them.
 local function admissions() return require "engine.admissions" end
+local function scans() return require "engine.scans" end
+
+local LEVEL_WITH_TICKETS = 3
 
 -- Formats milliseconds since 1970 as "2026-05-01T19:42:10Z".
 local function format_time(ms)
@@ -43,9 +47,25 @@ local function places_of(req, event)
     return out
 end
 
+--- Returns how many people have been admitted to each place, by scans and by `admit` together. The result maps
+--- admissions.key to { count = n, at = ms, door = name }, with the time and the door of the latest one.
+local function admitted_by_place(tx, order)
+    local out, entries = {}, scans().entries(tx, order, admissions().read(tx, order))
+    for i, place in ipairs(next(entries) and scans().places(order) or {}) do
+        local entry, key = entries[i], admissions().key(place)
+        if entry then
+            local one = out[key] or { count = 0, at = entry.at }
+            if entry.at >= one.at then one.at, one.door = entry.at, entry.door end
+            one.count, out[key] = one.count + 1, one
+        end
+    end
+    return out
+end
+
 --- Builds the response: the order's tickets for one event and their check-in status. The order's ID is raw JSON,
 --- because otherwise the engine would respond to a repeated request with the order itself.
-local function admission_status(tx, order, event, admitted)
+local function admission_status(tx, order, event)
+    local admitted = admitted_by_place(tx, order)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
     for _, place in ipairs(order.seats) do
@@ -77,7 +97,8 @@ local function deny_used_ticket(order, event, admitted, place, one)
             or "each ticket can be used only once; admit --undo reverts a check-in" }
 end
 
-local function check_in(tx, req, event, places, admitted)
+local function check_in(tx, req, event, places)
+    local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
         local one = admitted[key]
@@ -87,22 +108,40 @@ local function check_in(tx, req, event, places, admitted)
     end
     for _, place in ipairs(places) do
         local key = admissions().key(place)
-        local before = admitted[key] and admitted[key].count or 0
-        admitted[key] = { at = tx.now, door = req.door, count = before + place.count }
+        local before = check_ins[key] and check_ins[key].count or 0
+        check_ins[key] = { at = tx.now, door = req.door, count = before + place.count }
     end
+    admissions().write(tx, req.order, check_ins)
 end
 
-local function undo_check_in(places, admitted)
+-- Reverts the check-ins of these places. In an area, those of `admit` are reverted first, and then the latest scans.
+local function undo_check_in(tx, order, places)
+    local check_ins, left, scanned, changes = admissions().read(tx, order), {}, {}, {}
+    local entries, tickets = scans().entries(tx, order, check_ins), scans().places(order)
     for _, place in ipairs(places) do
-        local one = admitted[admissions().key(place)]
-        if one then one.count = math.max(0, one.count - place.count) end
+        local key = admissions().key(place)
+        local one = check_ins[key] or { count = 0 }
+        local reverted = math.min(one.count, place.count)
+        one.count, left[key] = one.count - reverted, (left[key] or 0) + place.count - reverted
     end
+    for i = 1, #tickets do
+        if entries[i] and entries[i].scanned then scanned[#scanned + 1] = i end
+    end
+    table.sort(scanned, function(a, b)
+        return entries[a].at > entries[b].at or entries[a].at == entries[b].at and a > b
+    end)
+    for _, i in ipairs(scanned) do
+        local key = admissions().key(tickets[i])
+        if (left[key] or 0) > 0 then changes[i], left[key] = false, left[key] - 1 end
+    end
+    admissions().write(tx, order, check_ins)
+    scans().write(tx, order, changes)
 end
 
 local DOOR_BYTES_MAX = 64
 
-local function admit(tx, req)
-    local order = req.order
+-- Rejects the request unless the door's name is valid and the order is booked.
+local function check_request(req, order)
     if req.door and (#req.door > DOOR_BYTES_MAX or req.door:find "%c") then
         deny { code = "BADARG", message = ("--door must be a name of at most %d bytes"):format(DOOR_BYTES_MAX) }
     end
@@ -111,21 +150,97 @@ local function admit(tx, req)
         deny { code = "CONFLICT", message = "the order is only held, so its tickets are not valid yet",
             hint = ("confirm %s"):format(order.id) }
     end
-    local event = event_of(req)
-    local places, admitted = places_of(req, event), admissions().read(tx, order)
-    if req.undo then
-        undo_check_in(places, admitted)
-    else
-        check_in(tx, req, event, places, admitted)
+end
+
+--- Emits the data of the webhook `ticket.admitted` (src/net/webhooks/change_messages.c) for these places, and returns
+--- the response. Older nodes would number their webhook messages differently, so it needs feature level 3.
+local function report(tx, req, order, event, places)
+    local status = admission_status(tx, order, event)
+    if tx.feature_level < LEVEL_WITH_TICKETS then return status end
+    local seats = json.list {}
+    for i, place in ipairs(places) do
+        seats[i] = { seat = (place.seat or place.area).label, type = place.type, count = place.area and place.count }
     end
-    admissions().write(tx, order, admitted)
-    return admission_status(tx, order, event, admitted)
+    tx:emit("usher:admitted", { order = order.id, event = event.id, seats = seats, door = req.door,
+        undo = req.undo or nil, places = status.places, admitted = status.admitted, balance = status.balance,
+        currency = status.currency })
+    return status
+end
+
+local function admit(tx, req)
+    check_request(req, req.order)
+    local event = event_of(req)
+    local places = places_of(req, event)
+    if req.undo then
+        undo_check_in(tx, req.order, places)
+    else
+        check_in(tx, req, event, places)
+    end
+    return report(tx, req, req.order, event, places)
+end
+
+-- Records the scan of one ticket. A place in an area is used up if `admit` has let in as many people as it has tickets.
+local function scan_ticket(tx, req, order, position, place)
+    local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
+    local admitted, key = admitted_by_place(tx, order), admissions().key(place)
+    if entry and (entry.scanned or admitted[key].count >= admissions().places_of(order.seats, key)) then
+        deny_used_ticket(order, place.event, admitted, place, entry)
+    end
+    scans().write(tx, order, { [position] = { at = tx.now, door = req.door } })
+end
+
+local function undo_scan(tx, order, position, place)
+    local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
+    if entry and entry.scanned then
+        scans().write(tx, order, { [position] = false })
+    elseif entry then
+        undo_check_in(tx, order, { place })
+    end
+end
+
+-- Returns the place of one ticket, with a count of 1.
+local function ticket_place(order, position)
+    local place = scans().places(order)[position]
+    return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = 1 }
+end
+
+local function with_ticket(status, place)
+    status.ticket = { seat = (place.seat or place.area).label, type = place.type }
+    return status
+end
+
+-- Returns the `admit` request that the scan of an order's ID stands for.
+local function whole_order(req, order)
+    return { order = order, seats = {}, event = req.event, door = req.door, undo = req.undo }
+end
+
+local function scan(tx, req)
+    local order, position = scans().find(tx, req.code)
+    if not position then return admit(tx, whole_order(req, order)) end
+    check_request(req, order)
+    local place = ticket_place(order, position)
+    if req.event and req.event ~= place.event then
+        deny { code = "NOTFOUND", message = ("the ticket is for event %s"):format(place.event.id) }
+    end
+    if req.undo then
+        undo_scan(tx, order, position, place)
+    else
+        scan_ticket(tx, req, order, position, place)
+    end
+    return with_ticket(report(tx, req, order, place.event, { place }), place)
+end
+
+local function repeat_scan(tx, req)
+    local order, position = scans().find(tx, req.code)
+    if not position then return admission_status(tx, order, event_of(whole_order(req, order))) end
+    local place = ticket_place(order, position)
+    return with_ticket(admission_status(tx, order, place.event), place)
 end
 
 --- Lists the orders that have check-ins, in the order of sale. With --order, returns that order even if it has none.
 local function list_admitted(tx, req)
     if req.order then
-        return json.list { admission_status(tx, req.order, req.event, admissions().read(tx, req.order)) }
+        return json.list { admission_status(tx, req.order, req.event) }
     end
     local list, last, more = {}, nil, false
     for order in tx:each_order { event = req.event, status = "booked", after = req.after } do
@@ -134,28 +249,54 @@ local function list_admitted(tx, req)
             break
         end
         last = order.id
-        local one = admission_status(tx, order, req.event, admissions().read(tx, order))
+        local one = admission_status(tx, order, req.event)
         if one.admitted > 0 then list[#list + 1] = one end
     end
     return helpers.list(list, more, more and ("admissions %s --after %s"):format(req.event.id, last))
 end
 
+local DOOR = { "door", "string", meta = "NAME", help = "the name of the entrance, up to 64 bytes" }
+local UNDO = { "undo", "bool", help = "undo the check-in, so that the tickets are valid again" }
+
 return {
+    command {
+        name = "scan", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Admission",
+        summary = "Check in the ticket that a code identifies",
+        example = "scan HF9F9-ZR5BX-Z3PSX-4VPZA --event 1 --door north",
+        description = [[Admits the holder of one ticket, once. Case, hyphens and spaces in the code do not matter. If
+            the order is not fully paid, the response has its `balance`.
+
+            An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
+            has not been given away or reissued since. It then admits the whole order.]],
+        args = { { "code", "string", help = "the ticket's code" } },
+        options = { { "event", "event", meta = "E", help = "reject tickets for any other event" }, DOOR, UNDO },
+        errors = {
+            BADARG = "The door name is invalid, or the ID of an order with several events is given without `--event`.",
+            NOTFOUND = "No ticket has this code, or the ticket is for another event.",
+            DENIED = "The code is void, or it is the ID of an order that has ticket codes.",
+            EXPIRED = "The order is a hold that has expired.",
+            CONFLICT = "The ticket was already admitted, or its order is not booked.",
+        },
+        run = scan,
+        again = repeat_scan,
+    },
     command {
         name = "admit", group = "orders", kind = "transaction", access = "operator",
         since = "0.2.0", response = "Admission",
         summary = "Check in the tickets of a booked order",
         example = "admit 7H2K A1 A2 --door north",
-        description = [[Records that ticket holders have entered. Each ticket is admitted only once, whichever door and
-            node it is presented to. A second attempt fails and reports when and where the ticket was first used.]],
+        description = [[Records that the people of an order have entered, without asking for their ticket codes. Staff
+            use it for a customer who has no ticket at hand. Each ticket is admitted only once, whichever door and node
+            it is presented to. A second attempt fails and reports when and where the ticket was first used. If the
+            order is not fully paid, the response has its `balance`.]],
         args = {
             { "order", "order", help = "the order's ID" },
             { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
         },
         options = {
             { "event", "event", meta = "E", help = "the event, if the order spans several" },
-            { "door", "string", meta = "NAME", help = "the name of the entrance, up to 64 bytes" },
-            { "undo", "bool", help = "undo the check-in, so that the tickets are valid again" },
+            DOOR, UNDO,
         },
         errors = {
             BADARG = "The order spans several events and none is specified, or the door name is invalid.",
@@ -164,9 +305,7 @@ return {
             CONFLICT = "A ticket was already admitted, or the order is not booked.",
         },
         run = admit,
-        again = function(tx, req)
-            return admission_status(tx, req.order, event_of(req), admissions().read(tx, req.order))
-        end,
+        again = function(tx, req) return admission_status(tx, req.order, event_of(req)) end,
     },
     command {
         name = "admissions", group = "orders", kind = "transaction", access = "operator", read = "local",

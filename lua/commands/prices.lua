@@ -28,11 +28,7 @@ end
 local function charges(tx, event, settings)
     local out, list = json.list {}, settings.charges or {}
     if type(list) == "function" then list = select(2, quote(tx, event:samples()[1])) or {} end
-    for i, one in ipairs(list) do
-        out[i] = { text = one.text, per = one.per_ticket and "ticket" or "order",
-            price = one.rate == 0 and one.price or nil, percent = one.rate ~= 0 and one.rate / 1000 or nil,
-            included = one.included or nil, refundable = not one.kept }
-    end
+    for i, one in ipairs(list) do out[i] = require("engine.charges").describe(one) end
     return out
 end
 

@@ -16,6 +16,8 @@ local EVENT_NAMES = "event status chart area_counts attributes currency ruleset 
     .. " utc_offset_ms"
 local CHART_NAMES = "chart seats areas categories rows"
 local WAIT_NAMES = "event customer count place since category tickets"
+local CODE_NAMES = "code kind declared used left amount percent per uses unlimited per_customer per_event events from"
+    .. " to currency text"
 local ADMISSION_NAMES = "order event customer seats admitted places"
 
 local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")
@@ -36,8 +38,12 @@ local LAYOUTS = {
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
         .. " booked_at refunds" .. LATER_ORDER_NAMES, "customer") },
     unwait = { layout(WAIT_NAMES .. " waiting already index") },
-    admissions = { layout(ADMISSION_NAMES) },
-    admit = { layout(ADMISSION_NAMES .. " index") },
+    admissions = { layout(ADMISSION_NAMES .. " balance currency") },
+    admit = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
+    scan = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
+    ticket = { layout "order status event seat type index" },
+    codes = { layout(CODE_NAMES) },
+    ["set-code"] = { layout(CODE_NAMES .. " index") },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
         .. " current_rules first_held_at index judged policy") },
     key = { layout("name access created", "created"), layout("name access index key", "access") },

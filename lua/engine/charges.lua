@@ -5,7 +5,8 @@ local M = {}
 
 M.MOST = 8
 local TEXT_BYTES_MAX = 60
-local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true }
+local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true,
+    same_base = true }
 
 -- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
 -- more than three decimals, because rounding it silently could change a price.
@@ -32,10 +33,13 @@ local function charge_error(one)
     end
     if one.per ~= nil and one.per ~= "ticket" and one.per ~= "order" then return 'per must be "ticket" or "order"' end
     if one.per == "ticket" and one.percent then return "percent applies to the whole order, not per ticket" end
-    for _, key in ipairs { "included", "refundable" } do
+    for _, key in ipairs { "included", "refundable", "same_base" } do
         if one[key] ~= nil and type(one[key]) ~= "boolean" then return key .. " must be true or false" end
     end
     if one.included and (one.price or one.percent) < 0 then return "an included charge cannot be negative" end
+    if one.same_base and (one.included or not one.percent) then
+        return "same_base applies only to a percentage that is added to the price"
+    end
 end
 
 --- Returns the charges in the engine's form, or nil and an error message.
@@ -53,12 +57,25 @@ function M.read(list)
     for i, one in ipairs(list) do
         local problem = type(one) ~= "table" and "a charge must be a table" or charge_error(one)
         if not problem and seen[one.text] then problem = "another charge has the same text" end
+        if not problem and one.same_base and (i == 1 or out[i - 1].rate == 0 or out[i - 1].included) then
+            problem = "a charge with same_base must follow another percentage that is added to the price"
+        end
         if problem then return nil, ("[%d]: %s"):format(i, problem) end
         seen[one.text] = true
         out[i] = { text = one.text, price = one.price or 0, rate = one.percent and rate_of(one.percent) or 0,
-            per_ticket = one.per == "ticket", included = one.included == true, kept = one.refundable == false }
+            per_ticket = one.per == "ticket", included = one.included == true, kept = one.refundable == false,
+            same_base = one.same_base == true }
     end
     return out
+end
+
+--- Converts a charge from the engine's form back to the form in which a policy writes it.
+---@param one table An element of the list that M.read returns.
+---@return Charge
+function M.describe(one)
+    return { text = one.text, per = one.per_ticket and "ticket" or "order",
+        price = one.rate == 0 and one.price or nil, percent = one.rate ~= 0 and one.rate / 1000 or nil,
+        included = one.included or nil, refundable = not one.kept, same_base = one.same_base or nil }
 end
 
 return M

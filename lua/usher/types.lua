@@ -151,6 +151,15 @@ function Seat:next(step, across) end
 ---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
 ---@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use `order.ticket_answers`.
 
+--- A ticket for one person.
+---@class Ticket
+---@field code string The code that admits the holder.
+---@field event string The event's ID.
+---@field seat string The seat's label or the area's name.
+---@field standing boolean|nil True for a place in an area.
+---@field category string|nil The category of the seat or area.
+---@field type string|nil The ticket type.
+
 --- One line of an order's bill. Tickets come first, then charges. The totals of all lines add up to the order's price.
 ---@class OrderLine
 ---@field event string|nil The event's ID. It is nil for a charge that covers several events.
@@ -171,6 +180,8 @@ function Seat:next(step, across) end
 ---@field expires_at integer|nil The time when the hold expires. It is nil unless the order is held.
 ---@field first_held_at integer The time when the seats were first held.
 ---@field changed_at integer The time of the last change.
+---@field tickets Ticket[] One ticket for each seat and standing place. It is empty unless the order is booked and the
+--- cluster has feature level 3. The codes are secrets, so never pass them to `tx:emit` or return them to other users.
 ---@field booked_at integer|nil The time when the order was booked.
 ---@field refunds Refund[] The refunds made for this order.
 ---@field seats Place[] The order's seats and standing places.
@@ -221,6 +232,7 @@ function Seat:next(step, across) end
 ---@field now integer The time of the log entry. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
+---@field feature_level integer The cluster's feature level. It is below 3 while a node runs a version before 0.3.0.
 ---@field dry_run boolean Whether the request has `--dry-run`, so that its effects will be undone.
 ---@field policy { version: integer, name: string, rules: string[] } The active policy and the names of its rules.
 local Tx = {}
@@ -276,7 +288,7 @@ function Tx:count(event, customer, category) end
 function Tx:tickets(event, type) end
 
 --- Returns the settings that apply to an event.
----@param event Event The event.
+---@param event? Event The event. Without it, the policy's own settings are returned.
 ---@return Settings settings The settings of the event's ruleset, or the policy's own if the event has no ruleset.
 function Tx:settings(event) end
 
@@ -336,6 +348,11 @@ function Tx:enqueue(name, data, options) end
 ---@param order? Order Also include the codes that this order was bought with.
 ---@return table<string, true> codes The codes.
 function Tx:codes(order) end
+
+--- Lists one of the request's codes under `codes_applied` in the response. Usher detects the codes that change a price
+--- or a rule's decision, so this is needed only for a code that a hook acts on.
+---@param code string The code, as it was typed.
+function Tx:code_applied(code) end
 
 --- Makes the rules evaluate requests as if they came with the given codes and from no user. Use it to carry out a
 --- customer's earlier request during another client's command, as the waiting list does.
@@ -451,6 +468,19 @@ function Tx:order_field(order, name) end
 ---@param value any The field's rows, or nil to delete it.
 ---@return Order order The order after the change.
 function Tx:set_order_field(order, name, value) end
+
+--- Finds the ticket that a code identifies. The ID of an order stands for all of its places if the order was booked
+--- before feature level 3 and has not been given away or reissued since.
+---@param code string A ticket's code as it was typed, or an order's ID.
+---@return Order|nil order The order that has the ticket. The ticket is valid only if that order is booked.
+---@return integer|string|nil position The ticket's position in `order.tickets`, or nil for an order's ID. Without an
+--- order, it is the reason: `"void"`, `"unknown"`, or `"order_id"` for the ID of an order that needs ticket codes.
+function Tx:ticket(code) end
+
+--- Gives all tickets of a booked order new codes, and voids the old ones.
+---@param order Order The order.
+---@return Order order The same order.
+function Tx:reissue(order) end
 
 --- Withdraws seats from sale.
 ---@param seats SeatLike[] The seats to block.
@@ -713,6 +743,8 @@ function Tx:seats_view(event, full, own) end
 --- order, or a function that returns them.
 ---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
 ---@field hooks? Hooks Functions that run when orders change.
+---@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. With this key, even if its table
+--- is empty, the codes that `set-code` has stored are accepted too. A ruleset cannot have its own.
 ---@field best? { score?: Score, orphans?: boolean } How the `best` command and the waiting list choose seats. The
 --- fields are those of `BestOptions`.
 ---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
@@ -730,8 +762,8 @@ function Tx:seats_view(event, full, own) end
 ---@field confirm? OrderHook Runs when a hold becomes a booking.
 ---@field reseat? OrderHook Runs when an order moves to other places.
 ---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
---- hook receives that order.
----@field cancel? OrderHook Runs when all or part of an order is cancelled.
+--- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
+---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the order if it still has places.
 ---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
 ---@field split? OrderHook Runs when an order is split. `other` is the new order.
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
@@ -746,6 +778,8 @@ function Tx:seats_view(event, full, own) end
 ---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
 ---@field per? "ticket"|"order" Whether `price` is charged per ticket or per order. The default is `"order"`.
 ---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
+---@field same_base? boolean Whether `percent` applies to the same amount as the preceding percentage, so that two
+--- added taxes do not compound.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
 --- The argument of `rule`. It needs `seat`, `check` or both.

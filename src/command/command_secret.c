@@ -10,7 +10,8 @@
 
 static const char *const secret_options[] = { "--code", "--password" };
 /* These commands take a code as a positional argument, so all of their values are hidden. */
-static const char *const secret_commands[] = { "scan", "set-code", "remove-code", "codes" };
+static const char *const secret_commands[] = { "scan", "ticket", "set-code", "remove-code",
+                                               "codes" };
 
 static bool is_secret_command(struct span command)
 {

@@ -142,6 +142,33 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
     buf_put(json, "}", 1);
 }
 
+/* Returns whether the call has evaluated the request's codes, so that the response reports them. */
+static bool has_code_effects(const struct policy *p) { return p->code_effects.epoch == p->epoch; }
+
+/* Appends the member `name`: the request's codes that had an effect if `applied` is true, and the
+ * other codes if it is false. [-0, +0] */
+static void put_codes(lua_State *L, const char *name, bool applied)
+{
+    struct policy *p = vm_of(L);
+    struct buf *out = &p->out->json;
+    json_put_key(out, name);
+    buf_put(out, "[", 1);
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
+    for (size_t i = 0; i < p->call->values_count; i++) {
+        const struct call_value *v = &p->call->values[i];
+        if (call_value_is_code(v)) {
+            vm_push_span(L, v->text);
+            if ((lua_rawget(L, -2) != LUA_TNIL) == applied) {
+                json_put_comma(out);
+                json_put_string(out, v->text);
+            }
+            lua_pop(L, 1);
+        }
+    }
+    lua_pop(L, 1);
+    buf_put(out, "]", 1);
+}
+
 void response_put(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
@@ -155,9 +182,11 @@ void response_put(lua_State *L, int index)
     }
     bool table = lua_type(L, index) == LUA_TTABLE;
     bool has_index = table && has_own_index(L, index, log_index);
+    /* The codes go before the index, which must be the last member. */
+    bool add_codes = has_code_effects(p) && (o != NULL || table);
     if (lua_isnil(L, index)) {
         buf_put(&out->json, "{}", 2);
-    } else if (!render_object_at(L, index, &out->json, log_index)) {
+    } else if (!render_object_at(L, index, &out->json, add_codes ? 0 : log_index)) {
         lua_json_encode(L, index, &out->json, render_object);
     }
     if (table) {
@@ -165,7 +194,13 @@ void response_put(lua_State *L, int index)
         put_list_facts(L, index, &out->facts);
     }
     bool object = out->json.len > 0 && out->json.data[0] == '{';
-    bool add_index = object && (lua_isnil(L, index) || (table && !has_index));
+    if (object && add_codes) {
+        reopen_object(&out->json);
+        put_codes(L, "codes_applied", true);
+        put_codes(L, "codes_ignored", false);
+        buf_put(&out->json, "}", 1);
+    }
+    bool add_index = object && !has_index && (lua_isnil(L, index) || table || add_codes);
     if (add_index) {
         reopen_object(&out->json);
         json_field_int(&out->json, "index", (int64_t)log_index);
@@ -181,6 +216,12 @@ void response_put(lua_State *L, int index)
 void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);
+    if (has_code_effects(p)) {
+        object_push_order(L, id);
+        response_put(L, -1);
+        lua_pop(L, 1);
+        return;
+    }
     record_order_id(p, &p->out->order, 0, id);
     const struct order *o = vm_order(L, id);
     render_order(&p->out->json, p->store, o, vm_response_index(p));

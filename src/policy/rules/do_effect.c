@@ -4,6 +4,7 @@
 
 #include "policy/objects/places.h"
 #include "policy/rules/rules.h"
+#include "policy/rules/ticket_changes.h"
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 
@@ -123,16 +124,10 @@ static int copy_guest_contact(struct store *s, const struct effect *f, struct er
     return rc;
 }
 
-void do_effect(lua_State *L, const struct effect *f)
+static void apply_effect(lua_State *L, const struct effect *f)
 {
     struct policy *p = vm_of(L);
     struct store *s = vm_store(L);
-    if (p->rule_state.depth > 0) {
-        luaL_error(L, "rules, prices and scores are read-only and cannot change anything");
-    }
-    if (p->read_only) {
-        luaL_error(L, "this command is read-only and cannot change anything");
-    }
     struct error e;
     error_clear(&e);
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
@@ -151,4 +146,21 @@ void do_effect(lua_State *L, const struct effect *f)
         vm_reject_seat(L, &e, seat);
     }
     vm_reject(L, &e);
+}
+
+void do_effect(lua_State *L, const struct effect *f)
+{
+    const struct policy *p = vm_of(L);
+    const struct store *s = vm_store(L);
+    if (p->rule_state.depth > 0) {
+        luaL_error(L, "rules, prices and scores are read-only and cannot change anything");
+    }
+    if (p->read_only) {
+        luaL_error(L, "this command is read-only and cannot change anything");
+    }
+    if (tickets_affected_by(s, f)) {
+        tickets_apply_effect(L, f, apply_effect);
+    } else {
+        apply_effect(L, f);
+    }
 }

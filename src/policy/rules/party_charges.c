@@ -33,6 +33,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         one->per_ticket = integer_field(L, "per_ticket") != 0;
         one->included = integer_field(L, "included") != 0;
         one->kept = integer_field(L, "kept") != 0;
+        one->same_base = integer_field(L, "same_base") != 0;
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -48,8 +49,9 @@ void charges_push(lua_State *L, const struct charges *c)
             bool is;
         } flags[] = { { "per_ticket", one->per_ticket },
                       { "included", one->included },
-                      { "kept", one->kept } };
-        lua_createtable(L, 0, 6);
+                      { "kept", one->kept },
+                      { "same_base", one->same_base } };
+        lua_createtable(L, 0, 7);
         vm_push_span(L, span_make(one->text, one->text_len));
         lua_setfield(L, -2, "text");
         lua_pushinteger(L, one->price);
@@ -146,6 +148,18 @@ static bool is_first_of_event(const struct places *seats, uint32_t i)
     return k == i;
 }
 
+/* Rejects charges with `same_base` below feature level 3, because older nodes would compound
+ * them. */
+static void check_feature_level(lua_State *L, const struct charges *c)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        if (c->list[i].same_base && store_feature_level(vm_store(L)) < LEVEL_ORDERS_AND_PLUGINS) {
+            vm_rejectf(L, ERR_CONFLICT,
+                       "a charge cannot use same_base while a node runs an older version");
+        }
+    }
+}
+
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
 {
     const struct places *seats = ask->seats;
@@ -156,13 +170,13 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     const struct ruleset *only = shared_ruleset(L, seats);
     if (only != NULL) {
         add_charges(L, ask, only, 0, out);
-        return;
     }
-    for (uint32_t i = 0; i < seats->count; i++) {
+    for (uint32_t i = 0; only == NULL && i < seats->count; i++) {
         if (is_first_of_event(seats, i)) {
             add_charges(L, ask, ruleset_at(L, seats, i), seats->place[i].event, out);
         }
     }
+    check_feature_level(L, out);
 }
 
 /* Calls charges_find() for use with pcall. Stack indexes 1 and 2 point to the ask and the

@@ -74,6 +74,7 @@ static bool push_field(lua_State *L, int field)
     case FIELD_now: lua_pushinteger(L, (lua_Integer)p->now_ms); return true;
     case FIELD_index: lua_pushinteger(L, (lua_Integer)p->index); return true;
     case FIELD_dry_run: lua_pushboolean(L, p->dry_run); return true;
+    case FIELD_feature_level: lua_pushinteger(L, store_feature_level(p->store)); return true;
     case FIELD_user: push_user(L); return true;
     case FIELD_policy: push_policy(L); return true;
     default: return false;

@@ -63,7 +63,9 @@ static int tx_chart(lua_State *L)
 static int tx_settings(lua_State *L)
 {
     object_check_tx(L);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, vm_check_event(L, 2))->ref);
+    const struct ruleset *set =
+        lua_isnone(L, 2) ? vm_of(L)->active.sets : ruleset_of(L, vm_check_event(L, 2));
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->ref);
     return 1;
 }
 

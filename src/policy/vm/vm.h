@@ -72,6 +72,28 @@ struct job_counters {
     uint32_t sequence, enqueued;
 };
 
+/* The latest split whose hook was skipped. A partial release of a hold starts with such a split. */
+struct unhooked_split {
+    uint64_t epoch; /* Epoch of the call that made the split. */
+    char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
+    size_t from_len, to_len;
+};
+
+/* The codes that tx:codes currently omits. */
+enum hidden_codes {
+    HIDE_NO_CODES,
+    HIDE_LISTED_CODES,  /* Those in the table `hidden`, even if they are stored with the order. */
+    HIDE_REQUEST_CODES, /* The request's codes, unless they are also stored with the order. */
+};
+
+/* Tracks which of the request's codes had an effect (tx/orders/code_effects.c). The addresses of
+ * `applied` and `hidden` are the registry keys of two tables {code = true}. */
+struct code_effects {
+    uint64_t epoch; /* Epoch of the call that `applied` belongs to. */
+    char applied, hidden;
+    enum hidden_codes hiding;
+};
+
 struct policy {
     struct sandbox sb;           /* Must be the first member, because vm_of() casts to it. */
     struct random random;        /* Source of order IDs and tx:random. */
@@ -86,6 +108,8 @@ struct policy {
     struct pregenerated_ids pregenerated;
     struct user_table user_table;
     struct job_counters jobs;
+    struct unhooked_split unhooked_split;
+    struct code_effects code_effects;
 
     /* The remaining fields describe the call being evaluated. */
     uint64_t epoch;          /* Incremented for each call, which invalidates older objects. */
@@ -105,6 +129,12 @@ struct policy {
 };
 
 static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandbox_of(L); }
+
+/* Returns whether the argument is a value of the option --code. */
+static inline bool call_value_is_code(const struct call_value *v)
+{
+    return v->def->option && v->def->many && span_is(span_of(v->def->name), "code");
+}
 
 /* Returns the store of the current call. Raises an error if no call is running. */
 struct store *vm_store(lua_State *L);

@@ -164,6 +164,7 @@ object("Charge", "A fee, tax or discount. It has either a `price` or a `percent`
     { "price?", "money", "A fixed amount. It is negative for a discount." },
     { "percent?", "number", "A percentage of the tickets and the preceding charges." },
     { "included?", "boolean", "True if the charge is already part of the ticket prices." },
+    { "same_base?", "boolean", "True if the percentage applies to the same amount as the preceding one." },
     { "refundable", "boolean", "False if the charge is kept when the order is cancelled." },
 })
 

@@ -32,6 +32,9 @@ object("Order", "A hold or a booking.", {
     { "answers?", "any", "An object with the buyer's answers to questions about the whole order." },
     { "ticket_answers?", "any[]", "An object with the answers for each ticket, in the order of `seats`." },
     { "already?", "boolean", "True if the request changed nothing because the order was already in that state." },
+    { "codes_applied?", "string[]", "The request's codes that had an effect, as they were typed. Only if the "
+        .. "request had `--code` and changed the order. A repeated request omits it." },
+    { "codes_ignored?", "string[]", "The request's other codes, for example mistyped ones." },
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
 })
@@ -74,6 +77,8 @@ object("Basket", "Several orders that were confirmed together.", {
     { "orders", "Order[]", "The orders, in the order of the request." },
     { "price", "money", "Their total price." },
     { "already?", "boolean", "True if all of them were already booked." },
+    { "codes_applied?", "string[]", "The request's codes that had an effect on any of the orders." },
+    { "codes_ignored?", "string[]", "The request's other codes." },
     INDEX,
 })
 
@@ -144,7 +149,15 @@ object("Admission", "The check-in status of an order at one event.", {
     { "places", "integer", "The number of tickets that the order has for the event." },
     { "admitted", "integer", "The number of those that are checked in." },
     { "seats", "AdmittedSeat[]", "The status of each ticket." },
+    { "balance?", "money", "The amount that is still to be paid. Only if the order is not fully paid." },
+    { "currency?", "string", "The currency of `balance`." },
+    { "ticket?", "ScannedTicket", "The ticket whose code was given. Only in the response to `scan`." },
     INDEX,
+})
+
+object("ScannedTicket", "The ticket that was scanned.", {
+    { "seat", "string", "The label of the seat or area." },
+    { "type?", "string", "The ticket type." },
 })
 
 object("AdmittedSeat", "The check-in status of a seat, or of places in an area.", {

@@ -24,10 +24,24 @@ static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
     return rate < 0 ? -share : share;
 }
 
+/* Returns the sum of the rates of the included charge `i` and the included charges next to it. */
+static int64_t included_rate(const struct charges *c, uint32_t i)
+{
+    uint32_t event = c->list[i].event;
+    int64_t rate = 0;
+    while (i > 0 && c->list[i - 1].included && c->list[i - 1].event == event) {
+        i--;
+    }
+    for (; i < c->count && c->list[i].included && c->list[i].event == event; i++) {
+        rate += c->list[i].rate;
+    }
+    return rate;
+}
+
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX])
 {
-    int64_t sum = 0, base = 0;
+    int64_t sum = 0, base = 0, percent_base = 0;
     for (uint32_t i = 0; i < c->count; i++) {
         const struct charge *one = &c->list[i];
         if (i == 0 || one->event != one[-1].event) {
@@ -36,11 +50,14 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
                 base += one->event == 0 || places[k].event == one->event ? places[k].price : 0;
             }
             base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
+            percent_base = base;
         }
+        percent_base = one->same_base ? percent_base : base;
         uint32_t tickets = charge_tickets(one, places, count);
         int64_t amount = one->price * (one->per_ticket ? tickets : tickets > 0);
         if (one->rate != 0) {
-            amount = share_of(base, one->rate, one->included ? FULL_RATE + one->rate : FULL_RATE);
+            amount = share_of(percent_base, one->rate,
+                              FULL_RATE + (one->included ? included_rate(c, i) : 0));
         }
         out[i] = amount;
         if (!one->included) {
@@ -54,7 +71,7 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 
 /* ---- Storage in the field ORDER_CHARGES ------------------------------------------------------ */
 
-enum charge_flag { PER_TICKET = 1, INCLUDED = 2, KEPT = 4 };
+enum charge_flag { PER_TICKET = 1, INCLUDED = 2, KEPT = 4, SAME_BASE = 8 };
 
 void charges_put(struct buf *out, const struct charges *c)
 {
@@ -66,7 +83,8 @@ void charges_put(struct buf *out, const struct charges *c)
         row.number[CHARGE_RATE] = one->rate;
         row.number[CHARGE_EVENT] = one->event;
         row.number[CHARGE_FLAGS] = (one->per_ticket ? PER_TICKET : 0) |
-                                   (one->included ? INCLUDED : 0) | (one->kept ? KEPT : 0);
+                                   (one->included ? INCLUDED : 0) | (one->kept ? KEPT : 0) |
+                                   (one->same_base ? SAME_BASE : 0);
         order_row_put(out, ORDER_CHARGES, &row);
     }
 }
@@ -91,6 +109,7 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
         one->per_ticket = (flags & PER_TICKET) != 0;
         one->included = (flags & INCLUDED) != 0;
         one->kept = (flags & KEPT) != 0;
+        one->same_base = (flags & SAME_BASE) != 0;
     }
 }
 
@@ -107,6 +126,19 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
         i++;
     }
     return i;
+}
+
+/* Inserts charge `i` of `after` into `own`, before the charges that follow it in `after`. The
+ * position matters, because a tax applies only to the discounts and fees before it. */
+static void insert_charge(struct charges *own, const struct charges *after, uint32_t i)
+{
+    uint32_t at = own->count;
+    for (uint32_t k = i + 1; k < after->count && at == own->count; k++) {
+        at = find_charge(own, &after->list[k]);
+    }
+    memmove(&own->list[at + 1], &own->list[at], (own->count - at) * sizeof own->list[at]);
+    own->list[at] = after->list[i];
+    own->count++;
 }
 
 bool charges_apply_difference(struct charges *own, const struct charges *previous,
@@ -131,7 +163,7 @@ bool charges_apply_difference(struct charges *own, const struct charges *previou
             own->list[k].rate += rate;
             changed = changed || price != 0 || rate != 0;
         } else if (before == previous->count && k == own->count && k < ORDER_CHARGES_MAX) {
-            own->list[own->count++] = *now;
+            insert_charge(own, after, i);
             changed = true;
         }
     }

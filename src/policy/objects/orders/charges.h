@@ -14,8 +14,9 @@ struct charge {
     int32_t rate;   /* In thousandths of a percent; 0 for a fixed price. */
     uint32_t event; /* Number of the event that it applies to, or 0 for all. */
     bool per_ticket;
-    bool included; /* It is already part of the price, like VAT, and adds nothing. */
-    bool kept;     /* It is not refundable. */
+    bool included;  /* It is already part of the price, like VAT, and adds nothing. */
+    bool kept;      /* It is not refundable. */
+    bool same_base; /* Its percentage applies to the same amount as the preceding charge. */
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
 };
@@ -30,7 +31,8 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 /* Computes the amount of each charge for these priced places, and returns the sum that they add.
  *
  * A percentage applies to the places plus the preceding charges. It is rounded to the nearest minor
- * unit, with halves away from zero. An included charge is a share of that base and adds nothing. A
+ * unit, with halves away from zero. An included charge is a share of that base and adds nothing.
+ * Adjacent included percentages are all contained in that base, so they share one net amount. A
  * discount is capped so that the total does not become negative. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX]);

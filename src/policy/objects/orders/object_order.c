@@ -2,6 +2,7 @@
 #include "policy/objects/object_class.h"
 #include "policy/objects/orders/field_values.h"
 #include "policy/objects/orders/order_lines.h"
+#include "policy/objects/orders/order_tickets.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 
@@ -94,6 +95,7 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_changed_at: return push_ms(L, order->changed_ms);
     case FIELD_booked_at: return push_ms(L, store_order_booked_ms(s, order));
     case FIELD_refunds: field_push(L, order, ORDER_REFUNDS); return true;
+    case FIELD_tickets: tickets_push(L, order); return true;
     case FIELD_contact: field_push(L, order, ORDER_CONTACT); return true;
     case FIELD_answers: field_push(L, order, ORDER_ANSWERS); return true;
     case FIELD_ticket_answers: field_push(L, order, ORDER_TICKET_ANSWERS); return true;

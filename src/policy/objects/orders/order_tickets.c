@@ -23,7 +23,8 @@ bool tickets_enabled(const struct store *s, const struct order *o)
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
 }
 
-bool tickets_id_admits(const struct store *s, const struct order *o)
+/* Returns whether the door accepts the ID of this booked order in place of ticket codes. */
+static bool tickets_id_admits(const struct store *s, const struct order *o)
 {
     struct order_row state;
     if (!order_typed(o) || !tickets_enabled(s, o)) {
@@ -173,14 +174,20 @@ int tx_ticket(lua_State *L)
     object_check_tx(L);
     struct span code = vm_check_span(L, 2, "the code"), key = SPAN_EMPTY;
     const struct store *s = vm_store(L);
-    const struct order *o = NULL;
+    const struct order *o = store_order(s, code);
+    if (o != NULL && (o->status != ORDER_BOOKED || tickets_id_admits(s, o))) {
+        object_push_order(L, code);
+        return 1;
+    }
+    const char *problem = o != NULL ? "order_id" : "unknown";
     struct ticket_id id;
+    o = NULL;
     if (cluster_key(s) != NULL && ticket_decrypt(cluster_key(s), code, &id)) {
         o = store_order(s, span_make(id.order, ORDER_ID_BYTES));
         o = o != NULL ? o : next_holder(s, id.order, &key);
     }
-    const char *problem = o != NULL ? "void" : "unknown";
     for (; o != NULL; o = next_holder(s, id.order, &key)) {
+        problem = "void";
         uint32_t position = position_in(L, o, &id);
         if (position > 0) {
             object_push_order(L, order_id(o));

@@ -33,16 +33,14 @@ struct tickets {
 
 /* Returns whether the cluster issues ticket codes and the order can have them. Does not raise. */
 bool tickets_enabled(const struct store *s, const struct order *o);
-/* Returns whether the door accepts the ID of this booked order in place of ticket codes. Does not
- * raise. */
-bool tickets_id_admits(const struct store *s, const struct order *o);
 /* Reads the tickets of an order for which tickets_enabled() is true. [-0, +1] */
 struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);
 
-/* tx:ticket(code) returns the order that has the ticket and the ticket's position in it. Otherwise
- * it returns nil and "void" or "unknown". */
+/* tx:ticket(code) returns the order that has the ticket and the ticket's position in it. For the
+ * ID of an order that is not booked or that its ID admits, it returns only the order. Otherwise it
+ * returns nil and "void", "order_id" or "unknown". */
 int tx_ticket(lua_State *L);
 
 #endif

@@ -2,7 +2,7 @@
 #include "policy/tx/orders/field_changes.h"
 
 #include "base/json.h"
-#include "base/json_read.h"
+#include "base/json_find.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
@@ -201,7 +201,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
     bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
     int top = lua_gettop(L);
-    /* A late confirmation is a new sale, so it replaces the charges and codes of the expired hold. */
+    /* A late confirmation is a new sale, so it replaces the charges and codes of the expired hold.
+     */
     struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
     struct buf *patch = empty_scratch(L);
     if (sale->charges != NULL || f->late) {
@@ -317,11 +318,20 @@ static void put_without_contact(struct buf *out, struct span object)
     json_scan_free(&scan);
 }
 
+/* Returns whether the metadata names a person or says how to reach one. */
+static bool names_person(struct span metadata)
+{
+    struct span value;
+    return json_find(metadata, "name", &value) || json_find(metadata, "email", &value) ||
+           json_find(metadata, "phone", &value);
+}
+
 void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);
     bool has_contact =
-        order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o));
+        order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o)) ||
+        (fields_are_typed(L) && names_person(order_metadata(o)));
     do_effect(L, f);
     if (has_contact) {
         put_without_contact(empty_scratch(L), order_metadata(vm_order(L, f->id)));

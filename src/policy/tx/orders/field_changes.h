@@ -1,8 +1,8 @@
 /* Changes the optional fields of orders (store/order_fields.h).
  *
- * From feature level 3 on, these functions migrate an older order and then write typed fields. Below
- * it, they write the order's note, and reject the fields that a note cannot hold. They all raise
- * rejections. A span that they receive may point into the VM's scratch buffer. */
+ * From feature level 3 on, these functions migrate an older order and then write typed fields.
+ * Below it, they write the order's note, and reject the fields that a note cannot hold. They all
+ * raise rejections. A span that they receive may point into the VM's scratch buffer. */
 #ifndef USHER_POLICY_FIELD_CHANGES_H
 #define USHER_POLICY_FIELD_CHANGES_H
 
@@ -36,11 +36,13 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 /* Gives each place of `after` that has no data the data of the place of `before` that it continues
  * or replaces. [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before);
-/* Applies an EFFECT_GIVE, and removes a guest's contact details from the metadata. [-0, +0] */
+/* Applies an EFFECT_GIVE, and removes the previous customer's contact details from the metadata.
+ * [-0, +0] */
 void give_apply(lua_State *L, const struct effect *f);
 
-/* Policies can reach an order's note with tx:get and tx:set, also after the order has been migrated.
- * These functions return false, and do nothing, unless the key is that of a migrated order's note. */
+/* Policies can reach an order's note with tx:get and tx:set, also after the order has been
+ * migrated. These functions return false, and do nothing, unless the key is that of a migrated
+ * order's note. */
 bool note_push_emulated(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool note_set_emulated(lua_State *L, struct span key, struct span json);
 

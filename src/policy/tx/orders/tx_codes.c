@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "policy/objects/object.h"
+#include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
@@ -13,17 +14,12 @@
 /* Only the address is used, as the registry key of the codes set by tx:with_codes(). */
 static const char codes_key;
 
-static bool is_code(const struct call_value *v)
-{
-    return v->def->option && v->def->many && strcmp(v->def->name, "code") == 0;
-}
-
 static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
     bool any = p->with_codes;
     for (size_t i = 0; call != NULL && i < call->values_count && !any; i++) {
-        any = is_code(&call->values[i]);
+        any = call_value_is_code(&call->values[i]);
     }
     return any;
 }
@@ -53,7 +49,7 @@ static void push_request_codes(lua_State *L)
     }
     for (size_t i = 0; call != NULL && i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
-        if (is_code(v)) {
+        if (call_value_is_code(v)) {
             vm_push_span(L, v->text);
             lua_pushboolean(L, 1);
             lua_rawset(L, -3);
@@ -114,11 +110,16 @@ static int tx_codes(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, 2);
-    push_request_codes(L);
+    if (code_effects_hiding(vm_of(L)) == HIDE_REQUEST_CODES) {
+        lua_newtable(L);
+    } else {
+        push_request_codes(L);
+    }
     const struct order *o = lua_isnil(L, 2) ? NULL : object_order(L, 2);
     if (o != NULL) {
         add_stored_codes(L, o);
     }
+    code_effects_hide(L);
     return 1;
 }
 
@@ -153,5 +154,6 @@ static int tx_with_codes(lua_State *L)
 const luaL_Reg tx_codes_methods[] = {
     { "codes", tx_codes },
     { "with_codes", tx_with_codes },
+    { "code_applied", tx_code_applied },
     { NULL, NULL },
 };

@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "policy/objects/orders/field_values.h"
+#include "policy/objects/orders/order_tickets.h"
+#include "policy/rules/ticket_changes.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -164,7 +166,8 @@ static enum order_field check_field_name(lua_State *L, int index)
 {
     struct span name = vm_check_span(L, index, "the field's name");
     unsigned tag = ORDER_FIELDS_END - 1;
-    while (tag > 0 && (order_field_def(tag) == NULL || !span_is(name, order_field_def(tag)->name))) {
+    while (tag > 0 &&
+           (order_field_def(tag) == NULL || !span_is(name, order_field_def(tag)->name))) {
         tag--;
     }
     luaL_argcheck(L, tag > 0, index, "orders have no such field");
@@ -238,5 +241,7 @@ const luaL_Reg tx_field_methods[] = {
     { "set_order_field", tx_set_order_field },
     { "set_contact", tx_set_contact },
     { "set_answers", tx_set_answers },
+    { "ticket", tx_ticket },
+    { "reissue", tx_reissue },
     { NULL, NULL },
 };

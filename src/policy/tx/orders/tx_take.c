@@ -15,6 +15,7 @@
 
 #include "base/text.h"
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
@@ -256,6 +257,7 @@ static void make_order(lua_State *L, struct seat_request *t)
                            .until_ms = t->f.until_ms };
     if (are_free(L, t->places, NULL)) {
         evaluate_and_price(L, t);
+        code_effects_find(L, &t->ask, t->rules);
     }
     set_places(L, t);
     apply_sale(L, t);
@@ -363,6 +365,8 @@ static int do_confirm(lua_State *L)
     const struct order *o = object_order(L, 2);
     read_options(L, 3, &t, "tx:confirm");
     copy_order_id(&t, o);
+    code_effects_confirm(L, t.f.id, t.f.text, t.rules);
+    o = object_order(L, 2);
     bool judge = false;
     for (uint32_t i = 0; t.rules && i < o->places_count && !judge; i++) {
         judge = ruleset_of(L, vm_event(L, o->places[i].event))->has_rules[VERB_CONFIRM];
@@ -484,6 +488,7 @@ static int do_reseat(lua_State *L)
                           .leaves = leaves };
     if (are_free(L, t.places, o)) {
         evaluate_and_price(L, &t);
+        code_effects_find(L, &t.ask, t.rules);
     }
     set_places(L, &t);
     purchase_save_booking_time(L, t.f.id);

@@ -1,0 +1,112 @@
+--- The commands that manage vouchers, passes, gift cards and access codes: set-code, remove-code and codes.
+local helpers = require "engine.order_helpers"
+
+-- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
+local function code_data() return require "engine.code_data" end
+
+local LIST_MAX = 200
+
+local function set_code(tx, req)
+    local percent = req.percent and (tonumber(req.percent) or req.percent)
+    local events = {}
+    for i, event in ipairs(req.event or {}) do events[i] = event.id end
+    return code_data().set(tx, req.code, { kind = req.kind, amount = req.amount, percent = percent, per = req.per,
+        uses = req.uses, unlimited = req.unlimited or nil, per_customer = req.per_customer, per_event = req.per_event,
+        events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text })
+end
+
+local function remove_code(tx, req)
+    if not code_data().remove(tx, req.code) then deny { code = "NOTFOUND", message = "there is no such code" } end
+    return { code = code_data().normalize(req.code), removed = true }
+end
+
+-- Returns the declared and stored codes that sort after `after`, up to one more than a page holds.
+local function names_after(tx, after)
+    local names, declared = {}, code_data().declared(tx) or {}
+    for name in pairs(declared) do
+        if name > after then names[#names + 1] = name end
+    end
+    for _, key in ipairs(tx:keys(code_data().PREFIX, code_data().PREFIX .. after, LIST_MAX + 1)) do
+        names[#names + 1] = key:sub(#code_data().PREFIX + 1)
+    end
+    table.sort(names)
+    return names
+end
+
+local function list_codes(tx, req)
+    if req.code then
+        return json.list { code_data().describe(tx, code_data().normalize(req.code))
+            or deny { code = "NOTFOUND", message = "there is no such code" } }
+    end
+    local list, last = {}, nil
+    for i, name in ipairs(names_after(tx, req.after or "")) do
+        if i > LIST_MAX then return helpers.list(list, true, "codes --after " .. json.encode(last)) end
+        if name ~= last then list[#list + 1] = code_data().describe(tx, name) end
+        last = name
+    end
+    return helpers.list(list, false)
+end
+
+local CODE = { "code", "string", help = "the code, up to 40 bytes; case and surrounding spaces do not matter" }
+
+return {
+    command {
+        name = "set-code", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "StoredCode",
+        summary = "Create or change a voucher, pass, gift card or access code",
+        example = "set-code SPRING voucher --amount 1000",
+        description = [[Stores a code that customers can give with `--code`. The policy must have the key `codes`. If
+            the code exists, its definition is replaced. Orders that already use it keep their discount, and their uses
+            still count. To add money to a gift card, set it again with a higher amount.]],
+        args = {
+            CODE,
+            { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" },
+        },
+        options = {
+            { "amount", "money", help = "the discount of a voucher, or the total value of a gift card" },
+            { "percent", "string", meta = "P", help = "the discount of a voucher, such as 12.5" },
+            { "per", "one_of", choices = { "order", "ticket" },
+                help = "what one use is, and what `--amount` applies to; defaults to order, or to ticket for a pass" },
+            { "uses", "int", help = "how often the code can be used; defaults to 1" },
+            { "unlimited", "bool", help = "allow any number of uses" },
+            { "per-customer", "int", help = "how often one customer can use the code" },
+            { "per-event", "int", help = "how many of the code's tickets can be for one event" },
+            { "event", "event", many = true, meta = "E", help = "limit the code to this event; may be repeated" },
+            { "from", "time", help = "when the code becomes valid" },
+            { "to", "time", help = "when the code stops being valid" },
+            { "currency", "string", meta = "CODE", help = "the currency of `--amount`, such as EUR" },
+            { "text", "string", help = "the name of the discount on the bill, up to 50 bytes" },
+        },
+        errors = {
+            BADARG = "The code or an option is invalid, or an option does not apply to this kind of code.",
+            NOTFOUND = "An event does not exist.",
+            CONFLICT = "The policy has no key `codes` or declares this code, or a code in use would change its kind.",
+        },
+        run = set_code,
+        again = function(tx, req) return code_data().describe(tx, code_data().normalize(req.code)) end,
+    },
+    command {
+        name = "remove-code", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "RemovedCode",
+        summary = "Delete a stored code",
+        example = "remove-code SPRING",
+        description = [[Deletes a code that `set-code` has stored, so that it is no longer accepted. Orders that already
+            use it keep their discount. If the code is created again, their uses still count.]],
+        args = { CODE },
+        errors = { NOTFOUND = "No such code is stored.", CONFLICT = "The policy declares this code." },
+        run = remove_code,
+        again = function(_, req) return { code = code_data().normalize(req.code), removed = true } end,
+    },
+    command {
+        name = "codes", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
+        since = "0.3.0", response = "(Code|More)[]",
+        summary = "List the codes and how much of each is left",
+        example = "codes",
+        description = [[Lists the codes that the policy declares and those that `set-code` has stored, in alphabetical
+            order. Held and booked orders count as uses.]],
+        args = { { "code", "string", optional = true, help = "only this code" } },
+        options = { { "after", "string", meta = "CODE", help = "continue the list after this code" } },
+        errors = { NOTFOUND = "The code does not exist." },
+        run = list_codes,
+    },
+}

@@ -1,0 +1,91 @@
+--- The commands that show and replace ticket codes: tickets, ticket and reissue.
+
+-- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
+local function scans() return require "engine.scans" end
+
+local STAFF = { operator = true, admin = true }
+
+-- Rejects the request unless it comes from staff or names the order's customer. An order's ID alone, which appears in
+-- links and messages, must not be enough to get its codes. The engine has already checked that a guest owns the order.
+local function check_owner(tx, req)
+    if req.customer and req.customer ~= req.order.customer then
+        deny { code = "NOPERM", message = "the order belongs to another customer" }
+    elseif not req.customer and not STAFF[tx.user.access] and not tx.user.guest then
+        deny { code = "NOPERM", message = "only an operator can get ticket codes without --customer",
+            hint = "name the order's customer with --customer" }
+    end
+end
+
+-- Builds the response. The order's ID is raw JSON, because otherwise the engine would respond to a repeated request
+-- with the order itself.
+local function list_tickets(tx, req)
+    check_owner(tx, req)
+    local order, tickets = req.order, req.order.tickets
+    local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order))
+    for i, ticket in ipairs(tickets) do ticket.admitted = entries[i] ~= nil end
+    return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
+end
+
+local function find_ticket(tx, req)
+    local order, position = scans().find(tx, req.code)
+    if not position then return { order = order.id, status = order.status } end
+    local place = scans().places(order)[position]
+    return { order = order.id, status = order.status, event = place.event and place.event.id, seat = place.label,
+        type = place.type }
+end
+
+local ORDER = { "order", "order", help = "the order's ID" }
+local CUSTOMER = { "customer", "customer", meta = "C",
+    help = "the order's customer; required below the access level operator" }
+local NOPERM = "The order belongs to another customer, or a client omitted `--customer`."
+
+return {
+    command {
+        name = "tickets", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.3.0", response = "Tickets",
+        summary = "Show the ticket codes of an order",
+        example = "tickets 7H2K",
+        description = [[Lists one ticket for each seat and each standing place of a booked order. A ticket's code admits
+            one person, so show it only to the order's customer. The list is empty if the order is not booked, or while
+            a node runs a version before 0.3.0.]],
+        args = { ORDER },
+        options = { CUSTOMER },
+        guest = { args = { "order" }, order = "order" },
+        errors = { NOTFOUND = "The order does not exist.", NOPERM = NOPERM },
+        run = list_tickets,
+    },
+    command {
+        name = "ticket", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
+        since = "0.3.0", response = "FoundTicket",
+        summary = "Find the order and the seat of a ticket code",
+        example = "ticket HF9F9-ZR5BX-Z3PSX-4VPZA",
+        description = [[Looks up a code as `scan` does, without admitting anyone.]],
+        args = { { "code", "string", help = "the ticket's code" } },
+        errors = {
+            NOTFOUND = "No ticket has this code.",
+            DENIED = "The code is void, or it is the ID of an order that has ticket codes.",
+        },
+        run = find_ticket,
+    },
+    command {
+        name = "reissue", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "Tickets",
+        summary = "Replace the ticket codes of an order",
+        example = "reissue 7H2K",
+        description = [[Gives every ticket of a booked order a new code, for example after the customer has lost them.
+            The old codes become void. A ticket that has already been admitted stays used.]],
+        args = { ORDER },
+        options = { CUSTOMER },
+        errors = {
+            NOTFOUND = "The order does not exist.",
+            NOPERM = NOPERM,
+            CONFLICT = "The order is not booked, or a node runs a version before 0.3.0.",
+        },
+        run = function(tx, req)
+            check_owner(tx, req)
+            tx:reissue(req.order)
+            return list_tickets(tx, req)
+        end,
+        again = list_tickets,
+    },
+}

@@ -1,0 +1,250 @@
+--- Validates, stores and looks up the definitions of codes, and keeps the counters of their uses. usher/codes.lua is
+--- the public interface, and engine/code_uses.lua applies codes to orders.
+---
+--- The data is in the key-value store, under keys that `get`, `set` and `keys` cannot reach:
+---   \1code:CODE              the definition of a stored code
+---   \1code-used:CODE         its uses, or the amount spent from a gift card
+---   \1code-used:CODE\1EVENT  its tickets at one event
+---   \1code-currency:CODE     the currency in which a gift card has paid
+local charges = require "engine.charges"
+local did_you_mean = require "engine.did_you_mean"
+local fold = require("engine.codecs").fold
+local policy = require "engine.policy"
+local deny = policy.deny
+
+local M = {}
+
+M.PREFIX = "\1code:"
+local USED, CURRENCY = "\1code-used:", "\1code-currency:"
+local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
+
+--- Returns the normal form of a code.
+---@param text string
+---@return string
+function M.normalize(text)
+    local folded = fold(text)
+    local first = folded:find "%S"
+    return first and folded:match("^.*%S", first):upper() or ""
+end
+
+--- Returns the end of a code, which identifies it on a bill without revealing it. It is empty for a short code.
+---@param name string
+---@return string
+function M.last_characters(name) return utf8.len(name) >= 8 and name:sub(utf8.offset(name, -4)) or "" end
+
+--- Returns whether the ask has the code in any spelling.
+---@param ask Ask
+---@param code string
+---@return boolean
+function M.has(ask, code)
+    if next(ask.codes) == nil then return false end
+    local wanted = M.normalize(code)
+    for typed in pairs(ask.codes) do
+        if M.normalize(typed) == wanted then return true end
+    end
+    return false
+end
+
+-- ---- Definitions ------------------------------------------------------------------
+
+local function is_count(value) return math.type(value) == "integer" and value >= 1 and value <= 10 ^ 12 end
+
+local function is_time(value)
+    return math.type(value) == "integer" or type(value) == "string" and pcall(require("usher.time").ms, value)
+end
+
+local function is_event_list(list)
+    if type(list) ~= "table" or #list == 0 or policy.list_fault(list) then return false end
+    for _, id in ipairs(list) do
+        if type(id) ~= "string" then return false end
+    end
+    return true
+end
+
+local function is_percent(value)
+    return type(value) == "number" and value > 0 and charges.read { { text = "-", percent = value } } ~= nil
+end
+
+local function is_text(value, bytes_max)
+    return type(value) == "string" and value ~= "" and #value <= bytes_max and utf8.len(value) and not value:find "%c"
+end
+
+local COUNT, TIME = { is_count, "a whole number, 1 or more" }, { is_time, 'a time such as "2026-05-01 10:00"' }
+
+--- For each field of a definition: a test of its value, and a description of the valid values.
+local FIELDS = {
+    amount = { is_count, "a whole number of minor units, 1 or more" },
+    percent = { is_percent, "a number above 0 and up to 100, with at most three decimals" },
+    per = { function(v) return v == "order" or v == "ticket" end, '"order" or "ticket"' },
+    uses = COUNT, per_customer = COUNT, per_event = COUNT, from = TIME, to = TIME,
+    unlimited = { function(v) return type(v) == "boolean" end, "true or false" },
+    events = { is_event_list, "a list of event IDs" },
+    currency = { function(v) return type(v) == "string" and v:find "^%u%u%u$" end, 'an ISO 4217 code such as "EUR"' },
+    text = { function(v) return is_text(v, TEXT_BYTES_MAX) end, ("a text of 1 to %d bytes"):format(TEXT_BYTES_MAX) },
+}
+
+--- The fields that each kind of code does not have.
+local NOT_FOR = {
+    voucher = {},
+    pass = { "amount", "percent", "currency" },
+    ["gift-card"] = { "percent", "per", "uses", "unlimited", "per_customer", "per_event", "text" },
+    access = { "amount", "percent", "currency", "text" },
+}
+
+-- Returns an error message if a field of the definition is unknown or invalid.
+local function field_error(spec)
+    if type(spec) ~= "table" then return "a code's definition must be a table" end
+    if not NOT_FOR[spec.kind] then return 'kind must be "voucher", "pass", "gift-card" or "access"' end
+    for key, value in pairs(spec) do
+        local field = FIELDS[key]
+        if not field and key ~= "kind" then
+            return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, FIELDS))
+        end
+        if field and not field[1](value) then return ("%s must be %s"):format(key, field[2]) end
+    end
+    for _, key in ipairs(NOT_FOR[spec.kind]) do
+        if spec[key] ~= nil then return ("%s does not apply to the kind '%s'"):format(key, spec.kind) end
+    end
+end
+
+-- Returns an error message if the fields of a normalized definition contradict each other.
+local function combination_error(code)
+    if code.kind == "voucher" and (code.amount == nil) == (code.percent == nil) then
+        return "a voucher needs either amount or percent"
+    end
+    if code.kind == "gift-card" and not code.amount then return "a gift card needs an amount" end
+    if code.kind == "pass" and code.per ~= "ticket" then return "a pass always counts tickets" end
+    if code.unlimited and code.uses then return "uses and unlimited cannot be combined" end
+    if code.per_event and code.per ~= "ticket" then return "per_event requires a code that counts tickets" end
+    if code.from and code.to and code.to <= code.from then return "the code ends before it begins" end
+end
+
+--- Validates a definition. Returns a copy with the defaults filled in and times in milliseconds, or nil and a message.
+---@param name string The code in its normal form.
+---@param spec CodeSpec
+---@return CodeSpec|nil
+---@return string|nil
+function M.read(name, spec)
+    if not is_text(name, CODE_BYTES_MAX) then
+        return nil, ("a code must have 1 to %d bytes and no control characters"):format(CODE_BYTES_MAX)
+    end
+    local problem = field_error(spec)
+    if problem then return nil, problem end
+    local code = {}
+    for key, value in pairs(spec) do code[key] = value or nil end
+    for _, key in ipairs { "from", "to" } do
+        if type(code[key]) == "string" then code[key] = require("usher.time").ms(code[key]) end
+    end
+    if code.kind ~= "gift-card" then
+        code.per = code.per or (code.kind == "pass" and "ticket" or "order")
+        code.uses = code.uses or not code.unlimited and 1 or nil
+    end
+    problem = combination_error(code)
+    if problem then return nil, problem end
+    return code
+end
+
+--- Returns the codes that the active policy declares, or nil if it has no key `codes`.
+---@return table<string, CodeSpec>|nil
+function M.declared(tx) return tx:settings().codes end
+
+--- Returns the definition of a declared or stored code, or nil. The caller must not change it.
+---@param name string The code in its normal form.
+---@return CodeSpec|nil
+function M.find(tx, name)
+    local declared = M.declared(tx)
+    return declared and declared[name] or tx:get(M.PREFIX .. name)
+end
+
+-- ---- Counters ---------------------------------------------------------------------
+
+local function counter_key(name, event) return USED .. name .. (event and "\1" .. event or "") end
+
+--- Returns the uses of a code, or the amount spent from a gift card.
+---@param name string
+---@param event? string Count only the tickets for this event.
+---@return integer
+function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 end
+
+--- Adds `change`, which may be negative, to what M.used returns.
+---@param name string
+---@param change integer
+---@param event? string
+function M.add_used(tx, name, change, event)
+    if change == 0 then return end
+    local used = M.used(tx, name, event) + change
+    tx:set(counter_key(name, event), used > 0 and used or nil)
+end
+
+--- Returns the currency that a code is limited to, or nil.
+---@param name string
+---@param code CodeSpec
+---@return string|nil
+function M.currency(tx, name, code)
+    return code.currency or code.kind == "gift-card" and tx:get(CURRENCY .. name) or nil
+end
+
+--- Records the currency in which a gift card has paid, so that it cannot pay in another one.
+---@param name string
+---@param currency string|nil
+function M.set_currency(tx, name, currency)
+    if tx:get(CURRENCY .. name) ~= currency then tx:set(CURRENCY .. name, currency) end
+end
+
+--- Returns a code's definition together with its current use, or nil if there is no such code.
+---@param name string The code in its normal form.
+---@return Code|nil
+function M.describe(tx, name)
+    local code = M.find(tx, name)
+    if not code then return nil end
+    local out = { code = name, declared = (M.declared(tx) or {})[name] ~= nil, used = M.used(tx, name) }
+    for key, value in pairs(code) do out[key] = value end
+    local limit = code.kind == "gift-card" and code.amount or code.uses
+    out.left, out.currency = limit and math.max(0, limit - out.used), M.currency(tx, name, code)
+    return out
+end
+
+-- ---- Stored codes -----------------------------------------------------------------
+
+-- Rejects a change to a code that the policy declares.
+local function check_not_declared(tx, name)
+    if (M.declared(tx) or {})[name] then
+        deny { code = "CONFLICT", message = "the policy declares this code", hint = "change it there and deploy again" }
+    end
+end
+
+--- Stores a code, and returns it as M.describe does.
+---@param text string The code as it was typed.
+---@param spec CodeSpec
+---@return Code
+function M.set(tx, text, spec)
+    local name = M.normalize(text)
+    local code, problem = M.read(name, spec)
+    if not code then deny { code = "BADARG", message = problem } end
+    if not M.declared(tx) then
+        deny { code = "CONFLICT", message = "the active policy does not accept codes",
+            hint = "add `codes = {}` to the policy and deploy it" }
+    end
+    check_not_declared(tx, name)
+    local old = tx:get(M.PREFIX .. name)
+    if old and M.used(tx, name) > 0 and (old.kind ~= code.kind or old.per ~= code.per) then
+        deny { code = "CONFLICT", message = "the code is in use, so its kind and what it counts cannot change",
+            hint = "create another code" }
+    end
+    tx:set(M.PREFIX .. name, code)
+    return M.describe(tx, name)
+end
+
+--- Deletes a stored code. Its counters stay, because orders may still use it. Returns whether it existed.
+---@param text string The code as it was typed.
+---@return boolean
+function M.remove(tx, text)
+    local name = M.normalize(text)
+    check_not_declared(tx, name)
+    if not tx:get(M.PREFIX .. name) then return false end
+    tx:set(M.PREFIX .. name, nil)
+    M.set_currency(tx, name, nil)
+    return true
+end
+
+return M

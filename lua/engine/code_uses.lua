@@ -1,0 +1,413 @@
+--- Applies codes to orders and counts their uses, for a policy that has the key `codes`.
+---
+--- Each held or booked order has a record of the codes that it uses, with the terms that they had when it began to use
+--- them. After every change of an order, `save` adds the difference between its old and new record to the counters, so
+--- the counters always equal the sum of the records. The keys are:
+---   \1code-uses:ORDER        the order's list of CodeUse
+---   \1code-parts:CODE\1ORDER  how many orders share a use that began with ORDER, if it is more than one
+local charges = require "engine.charges"
+local code_data = require "engine.code_data"
+local gift_cards = require "engine.gift_cards"
+local policy = require "engine.policy"
+
+local M = {}
+
+local USES, PARTS = "\1code-uses:", "\1code-parts:"
+local RULE_NAME = "codes"
+
+--- One code that an order uses.
+---@class CodeUse
+---@field code string The code in its normal form.
+---@field kind string The kind of code.
+---@field per? "order"|"ticket" What counts as one use. It is nil for a gift card, which the ledger accounts for.
+---@field text? string The name of the discount.
+---@field amount? integer The discount. After a split, it is this order's share of a discount per order.
+---@field percent? number The discount as a percentage.
+---@field purchase? string For a use per order, the ID of the order that began it. The parts of a split share the use.
+---@field tickets? table<string, integer> For uses per ticket, the number of tickets at each event.
+
+local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
+
+---@return CodeUse[]
+local function uses_of(tx, order) return is_live(order) and tx:get(USES .. order.id) or {} end
+
+local function find_use(uses, name)
+    for _, use in ipairs(uses) do
+        if use.code == name then return use end
+    end
+end
+
+local function sum(counts)
+    local total = 0
+    for _, count in pairs(counts or {}) do total = total + count end
+    return total
+end
+
+-- Returns the number of tickets at each event.
+local function tickets_by_event(places)
+    local out = {}
+    for _, place in ipairs(places) do out[place.event.id] = (out[place.event.id] or 0) + place.count end
+    return out
+end
+
+-- ---- The codes of a request -------------------------------------------------------
+
+--- The codes that the current request has already used. `tx.user` identifies the request, because it is a new
+--- table for each one.
+local current = { user = nil, used = {} }
+
+-- Returns whether the current request has used up the code for another order. The code then has no effect on this one,
+-- so that a customer can confirm several holds with one voucher.
+local function is_spent_by_request(tx, name, code)
+    return current.used[name] and current.user == tx.user and code.kind ~= "access"
+        and code_data.describe(tx, name).left == 0
+end
+
+-- Returns a name for the discount that no other use of the order has.
+local function discount_text(uses, name, code)
+    local ending = code_data.last_characters(name)
+    local text = code.text or code.kind == "voucher" and "Voucher " .. name or ending == "" and "Pass"
+        or "Pass " .. ending
+    for _, use in ipairs(uses) do
+        if use.text == text then return ("%s (%d)"):format(text, #uses + 1) end
+    end
+    return text
+end
+
+--- Returns the uses that an order will have: its current ones, followed by those that the request's codes begin.
+---@param order Order|nil
+---@return CodeUse[] uses
+---@return table<string, true> new The codes that the order does not use yet.
+local function planned_uses(tx, order)
+    local uses, new, names = uses_of(tx, order), {}, {}
+    for typed in pairs(tx:codes()) do names[#names + 1] = code_data.normalize(typed) end
+    table.sort(names)
+    for _, name in ipairs(names) do
+        local code = not find_use(uses, name) and code_data.find(tx, name)
+        if code and not is_spent_by_request(tx, name, code) then
+            local discounts = code.kind == "voucher" or code.kind == "pass"
+            uses[#uses + 1] = { code = name, kind = code.kind, per = code.per,
+                text = discounts and discount_text(uses, name, code) or nil, amount = discounts and code.amount or nil,
+                percent = code.kind == "pass" and 100 or code.percent }
+            new[name] = true
+        end
+    end
+    return uses, new
+end
+
+-- ---- Limits -----------------------------------------------------------------------
+
+--- An order as it will be after a request.
+---@class CodeRequest
+---@field order? Order The order, unless it is new.
+---@field customer string
+---@field places Place[]
+---@field given? boolean True if the order is being transferred to `customer`.
+
+-- Returns how often the customer's other orders use the code.
+local function customer_uses(tx, request, use)
+    local count, purchases = 0, { [use.purchase or ""] = true }
+    for order in tx:each_order { customer = request.customer, status = "live" } do
+        local other = order ~= request.order and find_use(uses_of(tx, order), use.code)
+        if other and other.tickets then
+            count = count + sum(other.tickets)
+        elseif other and other.purchase and not purchases[other.purchase] then
+            count, purchases[other.purchase] = count + 1, true
+        end
+    end
+    return count
+end
+
+-- Returns why the code is not valid for these places, or nil.
+local function event_problem(tx, name, code, places)
+    local currency, allowed = code_data.currency(tx, name, code), {}
+    for _, id in ipairs(code.events or {}) do allowed[id] = true end
+    for _, place in ipairs(places) do
+        local event = place.event
+        if code.events and not allowed[event.id] then return "the code is not valid for event " .. event.id end
+        if currency and event.currency ~= currency then return "the code is valid only for prices in " .. currency end
+    end
+end
+
+-- Returns why the code cannot be used for `more` additional orders or tickets, or nil.
+local function count_problem(tx, use, code, more, tickets)
+    local left = code_data.describe(tx, use.code).left
+    if left == 0 and more > 0 then
+        return code.kind == "gift-card" and "the gift card is empty" or "the code has already been used"
+    end
+    if left and more > left then return ("the code is valid for only %d more tickets"):format(left) end
+    for event, count in pairs(code.per_event and tickets or {}) do
+        local added = count - (use.tickets and use.tickets[event] or 0)
+        if added > 0 and code_data.used(tx, use.code, event) + added > code.per_event then
+            return ("the code is valid for at most %d tickets at event %s"):format(code.per_event, event)
+        end
+    end
+end
+
+--- Returns the rejection if the request would exceed a limit of the code, and nil otherwise.
+---@param request CodeRequest
+---@param use CodeUse
+---@param is_new boolean
+---@return Denial|nil
+local function check_use(tx, request, use, is_new)
+    if use.kind == "gift-card" and not is_new then return nil end
+    local tickets = tickets_by_event(request.places)
+    local count = use.per == "ticket" and sum(tickets) or 1
+    local more = is_new and count or use.per == "ticket" and count - sum(use.tickets) or 0
+    local code = code_data.find(tx, use.code)
+    if not code or code.kind ~= use.kind or code.per ~= use.per then
+        return more > 0 and { code = "DENIED", message = "the code is no longer valid for more tickets" } or nil
+    end
+    local problem = more > 0 and (code.from and tx.now < code.from and "the code is not valid yet"
+        or code.to and tx.now >= code.to and "the code is no longer valid")
+        or not request.given and event_problem(tx, use.code, code, request.places)
+    if problem then return { code = "DENIED", message = problem } end
+    problem = count_problem(tx, use, code, more, tickets)
+    if problem then return { code = "CONFLICT", message = problem } end
+    if code.per_customer and (more > 0 or request.given) and customer_uses(tx, request, use) + count > code.per_customer
+    then
+        return { code = "LIMIT", message = ("the code's limit for each customer is %d"):format(code.per_customer) }
+    end
+end
+
+-- Returns the first rejection of the request, or nil.
+local function check_uses(tx, request, uses, new)
+    for _, use in ipairs(uses) do
+        local denial = check_use(tx, request, use, new[use.code] == true)
+        if denial then return denial end
+    end
+end
+
+--- Reports a problem early, so that dry runs and `tx:judge` show it. The hooks enforce the
+--- limits again, because a command can skip the rules.
+local RULE = policy.rule {
+    name = RULE_NAME, on = { "take", "reseat" },
+    check = function(tx, ask)
+        local request = { order = ask.order, customer = ask.customer, places = ask.all }
+        local denial = check_uses(tx, request, planned_uses(tx, ask.order))
+        if denial then return nil, denial end
+        return true
+    end,
+}
+
+-- ---- Discounts --------------------------------------------------------------------
+
+-- Returns the order's discounts as charges. Percentages come first, so that they apply only to the tickets. If
+-- the order's events have different rulesets, each is charged separately, and the first gets the discounts per order.
+local function discounts(tx, ask, event)
+    local list, percentages = {}, 0
+    for _, use in ipairs((planned_uses(tx, ask.order))) do
+        if use.percent then
+            percentages = percentages + 1
+            table.insert(list, percentages, { text = use.text, percent = -use.percent })
+        elseif use.amount and (use.per == "ticket" or event == ask.seats[1].event) then
+            list[#list + 1] = { text = use.text, price = -use.amount, per = use.per }
+        end
+    end
+    return list
+end
+
+-- Returns a charges function that puts the discounts before the policy's own charges, so that taxes apply to the
+-- reduced price.
+local function with_discounts(own)
+    local fixed = {}
+    for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
+    return function(tx, ask, event)
+        local list, rest = discounts(tx, ask, event), fixed
+        if type(own) == "function" then rest = own(tx, ask, event) end
+        if #list == 0 or not charges.read(rest) then return rest end -- The caller reports invalid charges.
+        if #list + #(rest or {}) > charges.MOST then
+            policy.deny { code = "TOOBIG", message = "the order has too many codes" }
+        end
+        return table.move(rest or {}, 1, #(rest or {}), #list + 1, list)
+    end
+end
+
+-- Returns how much the use lowers the order's price.
+local function discount_of(order, use)
+    local amount = 0
+    for _, line in ipairs(order.lines) do
+        if line.text == use.text then amount = amount - line.total end
+    end
+    return amount
+end
+
+-- ---- Counting ---------------------------------------------------------------------
+
+-- Adds an order to those that share a use, or removes one. The use counts while any of them is held or booked.
+local function add_part(tx, use, change, begins)
+    local key = PARTS .. use.code .. "\1" .. use.purchase
+    local parts = (tx:get(key) or begins and 0 or 1) + change
+    if parts > 1 or tx:get(key) then tx:set(key, parts > 1 and parts or nil) end
+    if begins or parts == 0 then code_data.add_used(tx, use.code, change) end
+end
+
+-- Changes a use to count these tickets.
+local function count_tickets(tx, use, tickets)
+    local before = use.tickets or {}
+    code_data.add_used(tx, use.code, sum(tickets) - sum(before))
+    for event, count in pairs(before) do code_data.add_used(tx, use.code, (tickets[event] or 0) - count, event) end
+    for event, count in pairs(tickets) do
+        if not before[event] then code_data.add_used(tx, use.code, count, event) end
+    end
+    use.tickets = tickets
+end
+
+--- Stores the order's uses, and updates the counters for the uses that begin and for the order's current tickets.
+---@param uses CodeUse[]
+local function save(tx, order, uses)
+    for _, use in ipairs(uses) do
+        if use.per == "ticket" then
+            count_tickets(tx, use, tickets_by_event(order.seats))
+        elseif use.per == "order" and not use.purchase then
+            use.purchase = order.id
+            add_part(tx, use, 1, true)
+        end
+    end
+    if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
+end
+
+--- Gives up all uses of an order that has ended.
+---@param order Order
+function M.end_uses(tx, order)
+    local uses = tx:get(USES .. order.id)
+    if not uses then return end
+    for _, use in ipairs(uses) do
+        if use.tickets then count_tickets(tx, use, {}) end
+        if use.purchase then add_part(tx, use, -1) end
+    end
+    tx:set(USES .. order.id, nil)
+end
+
+local function filter(list, keep)
+    local out = {}
+    for _, one in ipairs(list) do
+        if keep(one) then out[#out + 1] = one end
+    end
+    return out
+end
+
+-- Rejects the request if the order exceeds a limit of one of its codes.
+local function enforce(tx, order, uses, new, given)
+    local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
+        uses, new)
+    if not denial then return end
+    denial.rule = RULE_NAME
+    policy.deny(denial)
+end
+
+-- Lists every spelling of the code in the request under `codes_applied`, and remembers that the request has used it.
+local function report_applied(tx, name)
+    for typed in pairs(tx:codes()) do
+        if code_data.normalize(typed) == name then tx:code_applied(typed) end
+    end
+    if current.user ~= tx.user then current = { user = tx.user, used = {} } end
+    current.used[name] = true
+end
+
+-- Pays the order's balance with a gift card that it uses. Returns whether the card has paid for the order.
+local function pay_with_card(tx, order, use, is_new)
+    local card = code_data.find(tx, use.code)
+    local valid = card and card.kind == "gift-card" and not (card.to and tx.now >= card.to)
+        and not event_problem(tx, use.code, card, order.seats)
+    return valid and gift_cards.pay(tx, order, use.code, card) or not is_new
+end
+
+-- Begins the uses of the request's codes, and updates the others, after an order was created, moved or confirmed.
+local function update(tx, order)
+    if not is_live(order) then return end
+    local uses, new = planned_uses(tx, order)
+    if #uses == 0 then return end
+    -- A discount that saves nothing, for example on free tickets, is not used up.
+    uses = filter(uses, function(use) return not (new[use.code] and use.text) or discount_of(order, use) > 0 end)
+    enforce(tx, order, uses, new)
+    uses = filter(uses, function(use)
+        local applies = use.kind ~= "gift-card" or pay_with_card(tx, order, use, new[use.code])
+        if applies then report_applied(tx, use.code) end
+        -- A gift card also pays for seats that are added to a hold, but never for later changes to a booking.
+        return applies and (use.kind ~= "gift-card" or order.status == "held")
+    end)
+    save(tx, order, uses)
+end
+
+-- Updates the uses after places were released or cancelled, or after a hold has expired.
+local function shrink(tx, order, _, remaining)
+    if not is_live(order) then M.end_uses(tx, order) end
+    if remaining then save(tx, remaining, uses_of(tx, remaining)) end
+end
+
+local function is_not_card(use) return use.kind ~= "gift-card" end
+
+-- Shares the order's uses with the part that was split off it.
+local function split(tx, order, _, part)
+    local uses, shared = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
+    for _, use in ipairs(shared) do
+        use.tickets = nil
+        if use.purchase then add_part(tx, use, 1) end
+        if use.purchase and use.amount then
+            local own = find_use(uses, use.code)
+            use.amount = math.min(discount_of(part, use), own.amount)
+            own.amount = own.amount - use.amount
+        end
+    end
+    save(tx, order, uses)
+    save(tx, part, shared)
+end
+
+-- Checks the new customer's limits, and keeps the previous customer's gift cards from paying any more.
+local function give(tx, order)
+    local uses = filter(uses_of(tx, order), is_not_card)
+    enforce(tx, order, uses, {}, true)
+    save(tx, order, uses)
+end
+
+local HOOKS = {
+    take = function(tx, order)
+        M.end_uses(tx, order) -- A late confirmation is a new sale under an old ID.
+        update(tx, order)
+    end,
+    confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
+    refund = function(tx, order, _, entry) gift_cards.refund(tx, order, entry) end,
+}
+
+-- ---- Installation -----------------------------------------------------------------
+
+local function prepended(first, list) return table.move(list, 1, #list, 2, { first }) end
+
+-- Returns a ruleset's hooks with this module's hooks running before them.
+local function with_hooks(own)
+    local out = {}
+    for name, hook in pairs(own) do out[name] = hook end
+    for name, first in pairs(HOOKS) do
+        local second = own[name]
+        out[name] = not second and first or function(...)
+            first(...)
+            return second(...)
+        end
+    end
+    return out
+end
+
+--- Adds the rule, the discounts and the hooks for codes to a validated policy and to each of its rulesets.
+---@param validated table The policy, as engine/policy.lua has normalized it.
+---@param specs any The value of the policy's key `codes`.
+---@return string|nil problem An error message if that value is invalid.
+function M.install(validated, specs)
+    if type(specs) ~= "table" then return "a table of codes is expected" end
+    local declared, sets = {}, { validated }
+    for text, spec in pairs(specs) do
+        if type(text) ~= "string" then return "each key must be a code" end
+        local name = code_data.normalize(text)
+        local code, problem = code_data.read(name, spec)
+        if not code or declared[name] then return ("%s: %s"):format(text, problem or "it is declared twice") end
+        declared[name] = code
+    end
+    for _, set in pairs(validated.rulesets) do sets[#sets + 1] = set end
+    for _, set in ipairs(sets) do
+        set.codes, set.rules = declared, prepended(RULE, set.rules)
+        for verb in pairs(RULE.on) do set.judges[verb] = prepended(RULE, set.judges[verb]) end
+        set.charges, set.hooks = with_discounts(set.charges), with_hooks(set.hooks)
+    end
+end
+
+return M

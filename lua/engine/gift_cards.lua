@@ -1,0 +1,47 @@
+--- Pays for orders with gift cards, and returns refunds to them. The ledger moves a card's payment along when an order
+--- is split, and decides which payment a refund returns, so this module only needs to know the card of each payment:
+---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
+---   \1code-payments       the number of payments, which makes their references unique
+local code_data = require "engine.code_data"
+
+local M = {}
+
+local METHOD = "gift-card"
+local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
+
+--- Pays as much of the order's balance as the card covers. Returns whether it paid anything.
+---@param order Order
+---@param name string The card's code in its normal form.
+---@param card CodeSpec
+---@return boolean
+function M.pay(tx, order, name, card)
+    local amount = math.min(order.balance, card.amount - code_data.used(tx, name))
+    if amount <= 0 then return false end
+    local number = (tx:get(PAYMENTS) or 0) + 1
+    tx:set(PAYMENTS, number)
+    code_data.add_used(tx, name, amount)
+    code_data.set_currency(tx, name, order.currency)
+    local _, entry = tx:pay(order, { method = METHOD, amount = amount,
+        reference = ("%s#%d"):format(code_data.last_characters(name), number) })
+    tx:set(PAYMENT .. entry.entry, { code = name, amount = amount })
+    return true
+end
+
+--- Handles a refund entry of the ledger. If it returns a gift card's payment, an owed refund is made immediately, and
+--- a refund that is made goes to the card. Staff can still pay such a refund out with another method.
+---@param order Order
+---@param entry table The ledger entry.
+function M.refund(tx, order, entry)
+    local key = PAYMENT .. (entry.payment or "")
+    local payment = tx:get(key)
+    if not payment then return end
+    if entry.kind == "refund_owed" then
+        tx:refund(order, { payment = entry.payment, amount = entry.amount }) -- This calls M.refund again.
+        return
+    end
+    if entry.method == METHOD then code_data.add_used(tx, payment.code, -entry.amount) end
+    payment.amount = payment.amount - entry.amount
+    tx:set(key, payment.amount > 0 and payment or nil)
+end
+
+return M

@@ -1,0 +1,84 @@
+--- Tracks which tickets have been scanned at the door.
+---
+--- A scan is stored with its ticket in the order's field `tickets`, so it follows the ticket through moves and splits.
+--- The command `admit` does not name tickets, and its check-ins are counted for each place (engine/admissions.lua). The
+--- people admitted to a place are the sum of both.
+local admissions = require "engine.admissions"
+local deny = require("engine.policy").deny
+
+local M = {}
+
+--- In an order with more tickets, scans do not record their door, so that the field stays within its size limit.
+local TICKETS_WITH_DOOR_MAX = 500
+
+local PROBLEMS = {
+    unknown = { code = "NOTFOUND", message = "no ticket has this code" },
+    void = { code = "DENIED", message = "this code is void: the ticket was cancelled, given away or reissued" },
+    order_id = { code = "DENIED", message = "this is an order's ID, which is not a ticket",
+        hint = "scan each ticket's own code, or use admit after checking who the customer is" },
+}
+
+--- Returns the order that a scanned code belongs to, and the ticket's position in it. The position is nil if the code
+--- is an order's ID. Rejects the request if the code is unknown or void.
+---@param code string
+---@return Order
+---@return integer|nil
+function M.find(tx, code)
+    local first = code:find "%S"
+    local order, position = tx:ticket(first and code:match("^.*%S", first):upper() or "")
+    if not order then deny(PROBLEMS[position]) end
+    return order, position
+end
+
+--- Returns the place of each of the order's tickets. An area appears once for each of its tickets.
+---@param order Order
+---@return Place[]
+function M.places(order)
+    local out = {}
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do out[#out + 1] = place end
+    end
+    return out
+end
+
+--- When and where someone was admitted.
+---@class Entry
+---@field at integer
+---@field door? string
+---@field scanned? boolean True if the ticket's own code was scanned.
+
+--- Returns the entry of each ticket that is used, by its position. The check-ins of `admit` are assigned to the first
+--- tickets of each place that were not scanned.
+---@param order Order
+---@param check_ins table<string, table> The result of admissions.read.
+---@return table<integer, Entry>
+function M.entries(tx, order, check_ins)
+    local rows, out, assigned = tx:order_field(order, "tickets"), {}, {}
+    if not rows and not next(check_ins) then return out end
+    for i, place in ipairs(M.places(order)) do
+        local row, key = rows and rows[i], admissions.key(place)
+        local check_in = check_ins[key]
+        if row and row.scanned_at then
+            out[i] = { at = row.scanned_at, door = row.door, scanned = true }
+        elseif check_in and (assigned[key] or 0) < check_in.count then
+            out[i], assigned[key] = { at = check_in.at, door = check_in.door }, (assigned[key] or 0) + 1
+        end
+    end
+    return out
+end
+
+--- Records or removes the scans of some tickets.
+---@param order Order
+---@param changes table<integer, Entry|false> The new entry of each ticket, by its position. False removes the scan.
+function M.write(tx, order, changes)
+    if not next(changes) then return end
+    local rows, keeps_door = tx:order_field(order, "tickets") or {}, #M.places(order) <= TICKETS_WITH_DOOR_MAX
+    for position, entry in pairs(changes) do
+        local row = rows[position] or {}
+        row.scanned_at, row.door = entry and entry.at or nil, keeps_door and entry and entry.door or nil
+        rows[position] = row
+    end
+    tx:set_order_field(order, "tickets", rows)
+end
+
+return M

@@ -1,0 +1,34 @@
+--- The response types for ticket codes.
+local declare = require "node.api.declare"
+local section, object = declare.section, declare.object
+local INDEX, EVENT = declare.INDEX, declare.EVENT
+
+section "Tickets"
+
+object("Tickets", "The tickets of an order.", {
+    { "order", "string", "The order's ID." },
+    { "status", "OrderStatus", "The order's status." },
+    { "tickets", "Ticket[]", "One ticket for each seat and each standing place, in the order of the order's seats." },
+    INDEX,
+})
+
+object("Ticket", "A ticket for one person.", {
+    { "code", "string", "The code that admits the holder, such as `HF9F9-ZR5BX-Z3PSX-4VPZA`. Treat it as a secret." },
+    EVENT,
+    { "seat", "string", "The label of the seat or area." },
+    { "standing?", "boolean", "True for a place in a general admission area." },
+    { "category?", "string", "The price category." },
+    { "type?", "string", "The ticket type, such as `child`." },
+    { "admitted", "boolean", "True if the ticket has been used." },
+})
+
+object("FoundTicket", "The ticket that a code identifies. For an order's ID, it has only `order` and `status`.", {
+    { "order", "string", "The ID of the order that has the ticket." },
+    { "status", "OrderStatus", "The order's status. Only the tickets of a booked order are valid." },
+    { "event?", "string", "The event's ID." },
+    { "seat?", "string", "The label of the seat or area." },
+    { "type?", "string", "The ticket type." },
+    INDEX,
+})
+
+return true

@@ -1,0 +1,251 @@
+/* A policy can use a code in any way, so this file finds a code's effect by evaluating the request
+ * again while tx:codes hides that code. Requests without codes pay nothing for this. */
+#include "policy/tx/orders/code_effects.h"
+
+#include <lauxlib.h>
+#include <string.h>
+
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/order_changes.h"
+#include "policy/vm/vm_values.h"
+
+/* The share of the budget, in percent, after which no further code is tested. The remaining codes
+ * are reported as applied, so that reporting never makes a valid request exceed its budget. */
+#define TRIAL_BUDGET_PERCENT 50
+
+/* The outcomes of a trial other than a price. */
+#define OUTCOME_REJECTED (-1)
+#define OUTCOME_UNKNOWN  (-2)
+
+/* Returns whether the current request has a code of its own. */
+static bool has_codes(const struct policy *p)
+{
+    for (size_t i = 0; p->call != NULL && !p->with_codes && i < p->call->values_count; i++) {
+        if (call_value_is_code(&p->call->values[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Pushes the table of the codes that had an effect in the current call. [-0, +1] */
+static void push_applied(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    if (p->code_effects.epoch != p->epoch) {
+        lua_newtable(L);
+        lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
+        p->code_effects.epoch = p->epoch;
+        p->code_effects.hiding = HIDE_NO_CODES;
+    }
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
+}
+
+/* Adds `code` to the set at stack index `set`, or removes it. */
+static void set_member(lua_State *L, int set, struct span code, bool member)
+{
+    vm_push_span(L, code);
+    if (member) {
+        lua_pushboolean(L, 1);
+    } else {
+        lua_pushnil(L);
+    }
+    lua_rawset(L, set);
+}
+
+void code_effects_hide(lua_State *L)
+{
+    struct code_effects *effects = &vm_of(L)->code_effects;
+    if (code_effects_hiding(vm_of(L)) != HIDE_LISTED_CODES) {
+        return;
+    }
+    int codes = lua_gettop(L);
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &effects->hidden);
+    for (lua_pushnil(L); lua_next(L, codes + 1) != 0; lua_pop(L, 1)) {
+        set_member(L, codes, vm_to_span(L, -2), false);
+    }
+    lua_settop(L, codes);
+}
+
+int tx_code_applied(lua_State *L)
+{
+    object_check_tx(L);
+    struct span code = vm_check_span(L, 2, "the code");
+    if (has_codes(vm_of(L))) {
+        push_applied(L);
+        set_member(L, lua_gettop(L), code, true);
+    }
+    return 0;
+}
+
+/* ---- Trials ---------------------------------------------------------------------------------- */
+
+/* Returns the total price of a quote. */
+static int64_t quote_total(const struct quote *q)
+{
+    int64_t amounts[ORDER_CHARGES_MAX];
+    int64_t total = charges_amounts(&q->charges, q->places->place, q->places->count, amounts);
+    for (uint32_t i = 0; i < q->places->count; i++) {
+        total += q->places->place[i].price;
+    }
+    return total;
+}
+
+/* Returns the price of the ask at stack index 1, or OUTCOME_REJECTED. Index 2 is whether to
+ * evaluate the rules, and index 3 is the ask's order. For use with pcall. */
+static int trial_entry(lua_State *L)
+{
+    struct ask ask = *(const struct ask *)lua_touserdata(L, 1);
+    ask.order = ask.order != 0 ? 3 : 0;
+    if (lua_toboolean(L, 2)) {
+        rules_push_ask(L, &ask);
+        rules_try(L, -1, false);
+        if (!lua_isnil(L, -1)) {
+            lua_pushinteger(L, OUTCOME_REJECTED);
+            return 1;
+        }
+    }
+    struct places priced = *ask.seats;
+    priced.place = places_new(L, priced.count)->place;
+    memcpy(priced.place, ask.seats->place, priced.count * sizeof *priced.place);
+    if (ask.verb == VERB_CONFIRM) { /* A hold is priced like a new sale. */
+        ask.verb = VERB_TAKE;
+        ask.gains = ask.seats;
+    }
+    struct quote quote = { .places = &priced };
+    rules_push_ask(L, &ask);
+    (void)rules_price(L, -1, &priced);
+    ask.seats = &priced;
+    charges_find(L, &ask, &quote.charges);
+    lua_pushinteger(L, quote_total(&quote));
+    return 1;
+}
+
+/* Evaluates `ask` without the hidden codes, and returns its price or an OUTCOME_. [-0, +0] */
+static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
+{
+    struct policy *p = vm_of(L);
+    if (sandbox_used(&p->sb) >= TRIAL_BUDGET_PERCENT) {
+        return OUTCOME_UNKNOWN;
+    }
+    int top = lua_gettop(L);
+    struct ask copy = *ask;
+    lua_pushcfunction(L, trial_entry);
+    lua_pushlightuserdata(L, &copy);
+    lua_pushboolean(L, rules);
+    lua_pushvalue(L, ask->order != 0 ? ask->order : -1);
+    p->code_effects.hiding = HIDE_LISTED_CODES;
+    int status = sandbox_pcall(L, 3, TRIAL_BUDGET_PERCENT);
+    p->code_effects.hiding = HIDE_NO_CODES;
+    int64_t outcome = status == LUA_OK     ? lua_tointeger(L, -1)
+                      : lua_istable(L, -1) ? OUTCOME_REJECTED
+                                           : OUTCOME_UNKNOWN;
+    lua_settop(L, top);
+    return outcome;
+}
+
+void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
+{
+    const struct policy *p = vm_of(L);
+    if (!has_codes(p)) {
+        return;
+    }
+    push_applied(L);
+    int applied = lua_gettop(L), hidden = applied + 1;
+    lua_newtable(L);
+    lua_pushvalue(L, hidden);
+    lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.hidden);
+    int64_t actual = run_trial(L, ask, rules);
+    /* A code without an effect stays hidden. Of two codes that each open a presale, one counts. */
+    for (size_t i = p->call->values_count; i-- > 0;) {
+        const struct call_value *v = &p->call->values[i];
+        if (!call_value_is_code(v)) {
+            continue;
+        }
+        set_member(L, hidden, v->text, true);
+        if (actual == OUTCOME_UNKNOWN || run_trial(L, ask, rules) != actual) {
+            set_member(L, hidden, v->text, false);
+            set_member(L, applied, v->text, true);
+        }
+    }
+    lua_settop(L, applied - 1);
+}
+
+/* ---- Codes given with a confirmation --------------------------------------------------------- */
+
+/* Calls party_quote() for use with pcall. Stack index 1 is the order, and the indexes 2 and 3 point
+ * to the places and the output. Returns the userdata that owns the quoted places. */
+static int quote_entry(lua_State *L)
+{
+    party_quote(L, 1, lua_touserdata(L, 2), lua_touserdata(L, 3));
+    lua_pop(L, 1);
+    return 1;
+}
+
+/* Quotes the order at stack index `order` with only the codes that it already has. [-0, +1] */
+static void quote_without_new_codes(lua_State *L, int order, struct places *seats,
+                                    struct quote *out)
+{
+    struct policy *p = vm_of(L);
+    lua_pushcfunction(L, quote_entry);
+    lua_pushvalue(L, order);
+    lua_pushlightuserdata(L, seats);
+    lua_pushlightuserdata(L, out);
+    p->code_effects.hiding = HIDE_REQUEST_CODES;
+    int status = lua_pcall(L, 3, 1, 0);
+    p->code_effects.hiding = HIDE_NO_CODES;
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
+}
+
+/* Changes the price of the hold in `ask` by the difference that the request's codes make. Policies
+ * check and count a code in their "reseat" rules and hooks, so those must run. [-0, +n] */
+static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
+                         bool rules)
+{
+    struct quote before, after;
+    quote_without_new_codes(L, ask->order, seats, &before);
+    if (before.places == NULL) {
+        return;
+    }
+    party_quote(L, ask->order, seats, &after);
+    if (after.places == NULL) {
+        lua_error(L);
+        return; /* Unreachable. */
+    }
+    if (quote_total(&before) == quote_total(&after)) {
+        return;
+    }
+    if (rules) {
+        ask->verb = VERB_RESEAT;
+        ask->after = NULL;
+        rules_push_ask(L, ask);
+        rules_enforce(L, -1);
+    }
+    party_reprice(L, id, &before, &after, price_adjustment(L, object_order(L, ask->order)), false);
+    field_save(L, id, ORDER_CODES, codes_encode(L, vm_order(L, id)));
+    hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
+}
+
+void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules)
+{
+    const struct policy *p = vm_of(L);
+    const struct order *o = has_codes(p) ? store_order(vm_store(L), id) : NULL;
+    if (o == NULL || o->status != ORDER_HELD || o->expires_ms <= p->now_ms) {
+        return;
+    }
+    int top = lua_gettop(L);
+    object_push_order(L, id);
+    struct places *seats = places_of_order(L, o);
+    struct ask ask = { .verb = VERB_CONFIRM,
+                       .after = "booked",
+                       .customer = order_customer(o),
+                       .metadata = metadata.len > 0 ? metadata : order_metadata(o),
+                       .order = top + 1,
+                       .seats = seats,
+                       .gains = places_new(L, 0) };
+    code_effects_find(L, &ask, rules);
+    reprice_hold(L, id, &ask, seats, rules);
+    lua_settop(L, top);
+}

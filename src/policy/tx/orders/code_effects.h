@@ -1,0 +1,32 @@
+/* Determines which of a request's codes have an effect, so that the response can report mistyped
+ * ones, and applies the codes that are given when a hold is confirmed. */
+#ifndef USHER_POLICY_CODE_EFFECTS_H
+#define USHER_POLICY_CODE_EFFECTS_H
+
+#include "policy/rules/rules.h"
+
+/* Records which of the request's codes change the price of `ask` or, if `rules` is true, the rules'
+ * decision about it. Call it before the request is applied. [-0, +0] */
+void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
+
+/* Applies the request's codes to the hold `id` before it is confirmed. If they change its price,
+ * the "reseat" rules (if `rules` is true) and hook run as for a move to the same seats, and the
+ * price changes by the difference that the codes make. `metadata` is the request's, and may be
+ * empty.
+ * [-0, +0] */
+void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
+
+/* Returns which codes tx:codes must omit now. A call that ran out of budget in the middle of a
+ * trial does not affect later calls. */
+static inline enum hidden_codes code_effects_hiding(const struct policy *p)
+{
+    return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;
+}
+
+/* Removes the codes that are currently hidden from the table {code = true} on top. [-0, +0] */
+void code_effects_hide(lua_State *L);
+
+/* tx:code_applied(code) reports one of the request's codes as having had an effect. */
+int tx_code_applied(lua_State *L);
+
+#endif
