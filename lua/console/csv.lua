@@ -1,4 +1,5 @@
 --- Formats responses as CSV, with one row for each item. It has no side effects.
+local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
 local csv_columns = require "console.csv_columns"
 
@@ -8,7 +9,17 @@ local beside_orders, columns_of = answer_rows.beside_orders, answer_rows.columns
 
 local M = {}
 
+--- Returns whether a text is a number, a phone number or a single word after its sign, such as "@ann". Programs use
+--- those as IDs and expect them unchanged, and a spreadsheet cannot call a function or a program with them.
+local function is_plain(text)
+    return tonumber(text) ~= nil or text:find "^%+%d[%d ()./-]*$" or text:find "^[+@-][%w_.@\128-\255-]*$"
+end
+
+--- Formats a cell. Text that a spreadsheet would run as a formula gets a leading apostrophe.
+---@param text string
+---@return string
 local function csv_cell(text)
+    if text:find "^%s*[=+@-]" and not is_plain(text) then text = "'" .. text end
     if text:find('[",\n\r]') then return '"' .. text:gsub('"', '""') .. '"' end
     return text
 end
@@ -40,6 +51,12 @@ local function csv_value(context, key, value)
         if type(item) == "table" and not (item.seat or item.area) then return json_text(value) end
     end
     return cell(context, key, value)
+end
+
+--- Formats one field of a row. A column such as `price_decimal` shows the field `price` in major units.
+local function csv_field(context, row, name)
+    local amount = row[name] == nil and tostring(name):match "^(.+)_decimal$"
+    return amount and amounts.decimal(row, amount) or csv_value(context, name, row[name])
 end
 
 --- Converts a response of `seats` to one row for each seat, and one for each status of an area.
@@ -94,7 +111,8 @@ local function price_rows(value)
         end
     end
     return rows,
-        { "event", "category", "type", "charge", "price", "currency", "percent", "per", "included", "refundable" }
+        { "event", "category", "type", "charge", "price", "currency", "percent", "per", "included", "refundable",
+            "price_decimal" }
 end
 
 --- Formats a response. If `header` is false, the header is omitted. A truncated list is reported in the note, not in a
@@ -127,7 +145,7 @@ local function as_csv(context, value, columns, header)
     local lines = {}
     if header ~= false then lines[1] = line(function(name) return name end) end
     for _, row in ipairs(rows) do
-        lines[#lines + 1] = line(function(name) return csv_value(context, name, row[name]) end)
+        lines[#lines + 1] = line(function(name) return csv_field(context, row, name) end)
     end
     return table.concat(lines, "\n"), note
 end

@@ -11,7 +11,7 @@ local function layout(names, key)
 end
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
-local LATER_ORDER_NAMES = " contact answers ticket_answers"
+local LATER_ORDER_NAMES = " price_decimal contact answers ticket_answers"
 local EVENT_NAMES = "event status chart area_counts attributes currency ruleset counts starts_at time_zone"
     .. " utc_offset_ms"
 local CHART_NAMES = "chart seats areas categories rows"

@@ -1,4 +1,5 @@
 --- Formats decoded responses as a table, JSON, Lua or CSV. It runs in the client and has no side effects.
+local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
 local csv = require "console.csv"
 local seat_map = require "console.seat_map"
@@ -336,6 +337,11 @@ M.cell, M.csv_cell, M.columns_of, M.as_csv, M.as_lua = cell, csv.cell, columns_o
 function M.render(text, value, columns, context)
     if context.format == "json" then return text end
     if context.format == "lua" then return as_lua(value, "") end
+    -- Text with a byte order mark is a finished CSV file, which must not be wrapped or quoted.
+    if type(value) == "string" and value:find "^\u{FEFF}" then
+        return (value:gsub("\n$", ""):gsub("[^%C\r\n\t]", "?"))
+    end
+    value = amounts.report(context.command, value) or value
     if context.format == "csv" then return csv.text(context, value, columns) end
     -- a chart stays JSON, so that it can be saved
     if type(value) == "table" and value.sections and value.areas then return text end

@@ -3,11 +3,16 @@
 ---     scripts = { "lua/hooks/nightly-report.lua" }
 --- To also send the report over HTTP, allow the host under `outgoing` in the profile and store the URL:
 ---     set report/url https://reports.example/usher
+local cell = require("usher.csv").cell
+local money = require "usher.money"
+
 local HOUR = 2 -- In UTC. For local time, pass a zone to date() below, such as "Europe/Helsinki".
 
-local COLUMNS = { "event", "status", "free", "held", "booked", "blocked", "orders", "revenue", "currency" }
+local COLUMNS = { "event", "status", "free", "held", "booked", "blocked", "orders", "revenue", "currency",
+    "revenue_decimal" }
 
---- Returns the number of booked orders for an event, their revenue in minor units, and the currency.
+--- Returns the number of booked orders for an event, their revenue in minor units, and the currency. The revenue
+--- includes orders that are not paid yet. The command `takings` reports the money that was received.
 local function sales(event)
     local orders, revenue, currency = 0, 0, nil
     for order in usher.each("orders", { event = event, status = "booked", linearizable = true }) do
@@ -26,22 +31,17 @@ local function report()
         local orders, revenue, currency = sales(event.event)
         local counts = event.counts
         rows[#rows + 1] = { event = event.event, status = event.status, free = counts.free, held = counts.held,
-            booked = counts.booked, blocked = counts.blocked, orders = orders, revenue = revenue, currency = currency }
+            booked = counts.booked, blocked = counts.blocked, orders = orders, revenue = revenue, currency = currency,
+            revenue_decimal = money.decimal(revenue, currency) }
     end
     return rows
-end
-
-local function quoted(value)
-    local text = tostring(value == nil and "" or value)
-    if type(value) == "string" and text:find "^[=+@-]" then text = "'" .. text end -- Prevents spreadsheet formulas.
-    return text:find('[,"\n]') and '"' .. text:gsub('"', '""') .. '"' or text
 end
 
 local function csv(rows)
     local lines = { table.concat(COLUMNS, ",") }
     for _, row in ipairs(rows) do
         local cells = {}
-        for i, column in ipairs(COLUMNS) do cells[i] = quoted(row[column]) end
+        for i, column in ipairs(COLUMNS) do cells[i] = cell(row[column]) end
         lines[#lines + 1] = table.concat(cells, ",")
     end
     return table.concat(lines, "\n") .. "\n"

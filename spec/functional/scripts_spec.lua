@@ -483,7 +483,8 @@ false there is no time zone `Europe/Nowhere`
             local pipe = io.popen(("cat '%s'/default/'%s'/files/report-*.csv"):format(c.dir, c.nodes[2].address))
             local text = pipe:read("a")
             pipe:close()
-            assert.truthy(text:find("^event,status,free,held,booked,blocked,orders,revenue,currency\n"), text)
+            assert.truthy(text:find("^event,status,free,held,booked,blocked,orders,revenue,currency,revenue_decimal\n"),
+                text)
             assert.truthy(text:find("\nr,open,4,0,2,0,1,13000,EUR\n", 1, true), text)
         end)
 

@@ -1,7 +1,12 @@
 /* CSV export. Spreadsheets execute a cell that starts like a formula, so such cells are prefixed with an apostrophe. A customer
  * name such as "=HYPERLINK(...)" therefore stays plain text. */
+import { EXPONENTS } from "../../shared/currencies.js";
 
 const FORMULA = /^[\s\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r\n]/;
+
+/** Converts an amount from minor to major units, which a spreadsheet reads as a number.
+ * @param {number} minor @param {string|null|undefined} currency */
+export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[currency] ?? 2 : 0);
 
 /** Formats one CSV cell. Text is always quoted. @param {string|number|null|undefined} value */
 export function cell(value) {

@@ -2,7 +2,7 @@
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { fetchAll, fetchEvent } from "../data/ask.js";
-import { csv, download } from "../data/csv.js";
+import { csv, decimal, download } from "../data/csv.js";
 import { timeOfDay, countOf, dateAndTime, emailOf, nameOf, placeName, placeNames, placesOf, plural, startOf, STATUS,
     titleOf } from "../data/words.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
@@ -51,10 +51,11 @@ function rowOf({ order, name, seats, places, admitted, since }, event) {
 /** Downloads the list as a CSV file. @param {Entry[]} entries @param {string} title @param {string} event */
 function save(entries, title, event) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
-        ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order"],
+        ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order", "price_decimal"],
         ...entries.map(({ order, name, places, admitted }) => [name, emailOf(order), order.customer,
             placesOf(order, event).map(placeName).join(" "), places,
-            STATUS[order.status] ?? order.status, admitted, order.price, order.currency, order.order])]));
+            STATUS[order.status] ?? order.status, admitted, order.price, order.currency, order.order,
+            decimal(order.price, order.currency)])]));
 }
 
 /** @param {import("../staff.js").Context} context */

@@ -1,0 +1,36 @@
+--- Converts amounts of money from minor units to decimal ones, for output that people read. It has no side effects.
+local money = require "usher.money"
+
+local M = {}
+
+--- The fields of each report's rows that are amounts of money.
+local REPORTS = { takings = { "received", "refunded", "net" }, sales = { "ticket_prices", "charges", "total" } }
+
+--- Formats a field of a row in the row's currency. Returns nil if the field is not an integer.
+---@param row table
+---@param name string
+---@return string?
+function M.decimal(row, name)
+    if math.type(row[name]) ~= "integer" then return nil end
+    return money.decimal(row[name], type(row.currency) == "string" and row.currency or nil)
+end
+
+--- Returns a copy of a response of `takings` or `sales` with decimal amounts, or nil for any other response. A user's
+--- command may have one of those names, so the fields must match too.
+---@param command string? The first word of the command line.
+---@param rows any The response.
+---@return table[]?
+function M.report(command, rows)
+    local names = REPORTS[(command or ""):lower():gsub("^usher:", "")]
+    local first = names and type(rows) == "table" and rows[1]
+    if type(first) ~= "table" or not (first.zone and first[names[1]]) then return nil end
+    local copies = {}
+    for i, row in ipairs(rows) do
+        copies[i] = {}
+        for name, value in pairs(row) do copies[i][name] = value end
+        for _, name in ipairs(names) do copies[i][name] = M.decimal(row, name) end
+    end
+    return copies
+end
+
+return M
