@@ -67,7 +67,8 @@ local submodules = {
     ["script/tasks"] = {},
     ["script/hooks"] = { "script/tasks" },
     ["script/files"] = { "script/tasks", "script/hooks" },
-    ["script/library"] = { "script/tasks", "script/hooks", "script/files" },
+    ["script/queries"] = { "script/tasks" },
+    ["script/library"] = { "script/tasks", "script/queries", "script/hooks", "script/files" },
 }
 local has_submodules, dependencies = {}, {}
 for submodule, others in pairs(submodules) do
@@ -91,7 +92,7 @@ local libraries = {
     ["qrencode"] = { sandbox = true },
     ["zlib"] = { sandbox = true, net = true },
     ["expat"] = { sandbox = true },
-    ["utf8proc"] = { sandbox = true },
+    ["utf8proc"] = { sandbox = true, script = true },
     ["liburing"] = { env_uv = true },
     ["libaio"] = { env_uv = true },
 }

@@ -485,6 +485,19 @@ function M.functions(definition)
     return { run = definition.run, complete = complete }
 end
 
+local ITEMS_PER_ENCODE = 500
+
+--- Encodes a response. A long list is encoded in parts, so that the node can pause the command in between.
+local function encode_response(value)
+    if not is_list(value) or #value <= ITEMS_PER_ENCODE then return json.encode(value) end
+    local parts = {}
+    for first = 1, #value, ITEMS_PER_ENCODE do
+        local items = table.move(value, first, math.min(first + ITEMS_PER_ENCODE - 1, #value), 1, {})
+        parts[#parts + 1] = json.encode(json.list(items)):sub(2, -2)
+    end
+    return "[" .. table.concat(parts, ",") .. "]"
+end
+
 --- Runs a node command and returns its response as JSON. If the command returns nothing, its printed output is used.
 function M.node_command(run, ctx, req)
     local printed = {}
@@ -510,7 +523,7 @@ function M.node_command(run, ctx, req)
     end
     if value == nil and #printed > 0 then value = table.concat(printed, "\n") end
     if value == nil then value = json.list() end
-    return json.encode(value)
+    return encode_response(value)
 end
 
 return M

@@ -9,9 +9,10 @@
 #define QUALIFIER "usher:"
 
 static const char *const secret_options[] = { "--code", "--password" };
-/* These commands take a code as a positional argument, so all of their values are hidden. */
-static const char *const secret_commands[] = { "scan", "ticket", "set-code", "remove-code",
-                                               "codes" };
+/* These commands take a code or a search text as a positional argument, so all of their values are
+ * hidden. */
+static const char *const secret_commands[] = { "scan",        "ticket", "set-code",
+                                               "remove-code", "codes",  "search" };
 
 static bool is_secret_command(struct span command)
 {

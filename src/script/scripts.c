@@ -11,6 +11,7 @@
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/output_files.h"
+#include "script/queries/queries.h"
 #include "script/tasks/task.h"
 
 struct source {
@@ -62,6 +63,7 @@ static void on_tick(void *arg)
     struct scripts *s = arg;
     s->env->ops->timer_start(s->tick, SCRIPTS_TICK_MS);
     hooks_tick(s);
+    queries_tick(s->queries);
 }
 
 static int set_up(struct scripts *s, const struct scripts_options *o, struct error *e)
@@ -80,13 +82,14 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->push_host = script_push_host;
     s->free_handlers = hooks_free_vm;
     s->hooks = hook_state_new();
+    s->queries = queries_new(s);
     s->turn = task_scheduler_timer(s);
     s->unthrottle = task_unthrottle_timer(s);
     s->tick = s->env->ops->timer_new(s->env, on_tick, s);
     s->out = file_queue_new(s, s->dir, o->file_bytes_max);
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||
         s->hooks == NULL || s->turn == NULL || s->unthrottle == NULL || s->tick == NULL ||
-        s->out == NULL) {
+        s->out == NULL || s->queries == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     return 0;
@@ -138,6 +141,7 @@ void scripts_free(struct scripts *s)
         file_queue_free(s->out);
     }
     files_free(s);
+    queries_free(s->queries);
     mem_free(s->hooks);
     mem_free(s->profile);
     mem_free(s->version);

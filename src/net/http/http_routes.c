@@ -4,6 +4,7 @@
  *   POST /v1/COMMAND       runs any command, with its arguments as a JSON object
  *   POST /v1/batch         runs several commands
  *   GET  /v1/events/...    runs a read command
+ *   GET  /v1/reports/...   returns a report as a CSV file
  *   GET  /, /page/...      serves the web pages and their files
  *   /shop/...              the guest API, which has its own table (http_shop.c)
  *
@@ -11,6 +12,7 @@
  * immediately or later. */
 #include <string.h>
 
+#include "base/json_read.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/reading/named_arguments.h"
 
@@ -20,7 +22,7 @@ typedef void (*route_fn)(struct http_exchange *x, const struct route *r, const s
 struct route {
     const char *method, *path;
     route_fn run;
-    const char *command; /* For run_read: the command to run. */
+    const char *command; /* For run_read and run_report: the command to run. */
     /* For run_read: converts the command's result. If NULL, it is sent unchanged. */
     exchange_result_fn on_result;
     const char *file;                         /* For run_page: the file to serve. */
@@ -71,6 +73,32 @@ static void run_read(struct http_exchange *x, const struct route *r, const struc
     }
 }
 
+/* Sends the string that a report returns with --csv as a file. */
+static void on_report_result(struct http_exchange *x, const struct answer *a)
+{
+    if (a->code != 0) {
+        respond_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    struct json_scan scan;
+    json_scan_init(&scan, a->json);
+    if (json_next(&scan) == JSON_STRING) {
+        response_add_header(x, "Content-Disposition", "attachment");
+        respond(x, 200, "text/csv; charset=utf-8", scan.text);
+    } else {
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
+    }
+    json_scan_free(&scan);
+}
+
+static void run_report(struct http_exchange *x, const struct route *r, const struct span *parts)
+{
+    if (args_from_query(x, r->command, parts, 0)) {
+        arg_list_add(&x->args, span_of("--csv"));
+        exchange_submit(x, on_report_result);
+    }
+}
+
 static void run_stream(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     (void)r;
@@ -94,6 +122,8 @@ static const struct route routes[] = {
     { "GET", "/v1/orders/*", run_read, .command = "order" },
     { "GET", "/v1/orders/*/ticket.svg", run_read, .command = "order",
       .on_result = on_ticket_result },
+    { "GET", "/v1/reports/takings.csv", run_report, .command = "usher:takings" },
+    { "GET", "/v1/reports/sales.csv", run_report, .command = "usher:sales" },
     { "POST", "/v1/batch", run_plain, .handler = http_batch_run },
     { "POST", "/v1/*", .run = run_command },
     { "GET", "/openapi.json", run_plain, .handler = openapi_serve },

@@ -9,6 +9,7 @@
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
 #include "script/library/library.h"
+#include "script/queries/queries.h"
 #include "script/tasks/task.h"
 
 static void push_members(lua_State *L, const struct cluster_status *s)
@@ -268,6 +269,8 @@ int script_push_node(lua_State *L)
         { "webhooks", node_webhooks },
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
+        { "search", node_search },
+        { "totals", node_totals },
         { "config", node_config },
         { "commands", node_commands },
         { "command", node_command },

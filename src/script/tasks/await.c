@@ -28,6 +28,13 @@ int await_yield(lua_State *L, struct await *a, lua_KFunction k)
     return lua_yieldk(L, 0, 0, k);
 }
 
+int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
+{
+    (void)task_current(L);
+    sandbox_of(L)->sliced = true; /* The scheduler then puts the task back into its run queue. */
+    return lua_yieldk(L, 0, context, k);
+}
+
 void await_ready(struct await *a)
 {
     a->pending = false;

@@ -39,6 +39,8 @@ static inline void await_free(struct await *a)
 }
 /* Yields until a->pending is false, and then continues with `k`. MAY_RAISE */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k);
+/* Lets the event loop run, and then continues with `k`, which receives `context`. MAY_RAISE */
+int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k);
 /* Marks the operation as complete and wakes the task. If the task was killed, it frees the
  * await. */
 void await_ready(struct await *a);

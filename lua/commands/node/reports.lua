@@ -1,0 +1,238 @@
+--- The commands `takings` and `sales`. They choose the period, the groups and the columns, and `node.totals` adds up
+--- the ledger.
+local node = ...
+
+local DAY_MS = 86400000
+local DAYS_MAX = 36600 -- The longest period that can be grouped by day, about a century.
+
+local function reject(message, hint) error({ code = "BADARG", message = message, hint = hint }, 0) end
+
+-- ---- Periods -------------------------------------------------------------------------
+
+--- Returns the time zone of a report: that of the request, that of the shop, or UTC.
+local function zone_of(req)
+    local web = node.config().web
+    local zone = req.zone or web and web.shop and web.shop.time_zone or "UTC"
+    if not pcall(date, 0, zone) then
+        reject(("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
+    end
+    return zone
+end
+
+--- Returns the number of the local day that contains a moment. Day 0 is 1970-01-01.
+local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // DAY_MS end
+
+--- Returns the first moment of a local day. In some zones, daylight saving skips midnight.
+local function start_of_day(day, zone)
+    for skipped_ms = 0, DAY_MS, 15 * 60000 do
+        local exists, ms = pcall(time, date(day * DAY_MS + skipped_ms), zone)
+        if exists then return ms end
+    end
+    error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
+end
+
+--- Parses the value of --from or --to. A day stands for all of its hours, and a time for one moment.
+---@return integer first_ms The first moment that the text includes.
+---@return integer end_ms The first moment after it.
+local function parse_bound(option, text, zone)
+    local day = ({ today = 0, yesterday = -1 })[text]
+    if day then
+        day = day + day_at(now(), zone)
+    elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
+        local valid, ms = pcall(time, text .. " 00:00")
+        day = valid and ms // DAY_MS or nil
+    end
+    if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
+    local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]"
+    local valid, ms = pcall(time, text, not has_zone and zone or nil)
+    if not valid then
+        reject(("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
+            "write 2026-05-01, '2026-05-01 18:00', today or yesterday")
+    end
+    return ms, ms
+end
+
+--- Returns the bounds of the period's intervals, and the number of its first day. With `by_day`, each local day is one
+--- interval.
+local function intervals_of(req, zone, by_day)
+    local from = parse_bound("from", req.from or "today", zone)
+    local _, to = parse_bound("to", req.to or "today", zone)
+    if to <= from then reject("the period must end after it starts", "give both --from and --to") end
+    local bounds, first_day, last_day = { from }, day_at(from, zone), day_at(to - 1, zone)
+    if by_day and last_day - first_day >= DAYS_MAX then
+        reject(("a report by day can cover at most %d days"):format(DAYS_MAX), "leave out `day` in --by")
+    end
+    for day = first_day + 1, by_day and last_day or first_day do bounds[#bounds + 1] = start_of_day(day, zone) end
+    bounds[#bounds + 1] = to
+    return bounds, first_day
+end
+
+-- ---- Rows ----------------------------------------------------------------------------
+
+---@class ReportKind
+---@field sales boolean Whether it adds up tickets instead of money.
+---@field groups string[] The names that --by accepts.
+---@field by string The default of --by.
+---@field count string The column that counts items.
+---@field amounts string[] The columns with amounts of money.
+---@field sums fun(totals: table): table Converts the sums of a row of node.totals to those columns.
+
+---@type ReportKind
+local TAKINGS = {
+    sales = false, groups = { "day", "user", "method", "event", "currency" }, by = "day,user,method",
+    count = "payments", amounts = { "received", "refunded", "net" },
+    sums = function(t)
+        return { payments = t.payments, received = t.received, refunded = t.refunded, net = t.received - t.refunded }
+    end,
+}
+
+---@type ReportKind
+local SALES = {
+    sales = true, groups = { "event", "category", "type", "day", "user", "currency" }, by = "event,category,type",
+    count = "tickets", amounts = { "ticket_prices", "charges", "total" },
+    sums = function(t)
+        return { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
+            total = t.ticket_prices + t.charges }
+    end,
+}
+
+--- Parses --by into a list of names and a set of the same names. Amounts in different currencies cannot be added, so
+--- every report is grouped by currency.
+local function parse_groups(kind, text)
+    local allowed, names, chosen = {}, {}, {}
+    for _, name in ipairs(kind.groups) do allowed[name] = true end
+    for name in (text .. ",currency"):gmatch "[^,%s]+" do
+        if not allowed[name] then
+            reject(("--by: this report cannot be grouped by '%s'"):format(name),
+                "choose from " .. table.concat(kind.groups, ", "))
+        end
+        if not chosen[name] then names[#names + 1], chosen[name] = name, true end
+    end
+    return names, chosen
+end
+
+--- Returns a sorted copy of list[first..last]. Unlike table.sort, it lets the node pause the command in between.
+local function merge_sort(list, first, last)
+    if last <= first then return { list[first] } end
+    local middle = (first + last) // 2
+    local left, right = merge_sort(list, first, middle), merge_sort(list, middle + 1, last)
+    local merged, i, j = {}, 1, 1
+    for at = 1, last - first + 1 do
+        if right[j] == nil or left[i] ~= nil and left[i] < right[j] then
+            merged[at], i = left[i], i + 1
+        else
+            merged[at], j = right[j], j + 1
+        end
+    end
+    return merged
+end
+
+--- Converts the result of node.totals to rows that are sorted by their groups. It leaves out groups whose sums are all
+--- zero, such as a ticket that was sold and cancelled in the same period.
+local function sorted_rows(kind, totals, groups, zone, first_day)
+    local by_key, keys, rows = {}, {}, json.list()
+    for _, total in ipairs(totals) do
+        local row, key = kind.sums(total), {}
+        total.day = date((first_day + total.interval - 1) * DAY_MS).date
+        if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
+            for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
+            row.zone = zone
+            keys[#keys + 1] = table.concat(key, "\1")
+            by_key[keys[#keys]] = row
+        end
+    end
+    for i, key in ipairs(merge_sort(keys, 1, #keys)) do rows[i] = by_key[key] end
+    return rows
+end
+
+local function columns_of(kind, groups)
+    local columns = table.move(groups, 1, #groups, 1, {})
+    columns[#columns + 1] = kind.count
+    table.move(kind.amounts, 1, #kind.amounts, #columns + 1, columns)
+    columns[#columns + 1] = "zone"
+    return columns
+end
+
+--- Formats a report for a spreadsheet. It replaces the amounts in `rows` with decimal ones.
+local function as_csv(kind, rows, columns)
+    local csv, money = require "usher.csv", require "usher.money"
+    for _, row in ipairs(rows) do
+        for _, name in ipairs(kind.amounts) do row[name] = money.decimal(row[name], row.currency) end
+    end
+    return csv.encode(rows, { columns = columns, bom = true })
+end
+
+--- Returns the `run` function of a report's command.
+---@param kind ReportKind
+local function report(kind)
+    return function(_, req)
+        local zone = zone_of(req)
+        local groups, by = parse_groups(kind, req.by)
+        local bounds, first_day = intervals_of(req, zone, by.day)
+        -- Like every local read, this waits until the node has applied the caller's own writes.
+        local ready, message, code, hint = usher.call("usher:lookup-orders", {})
+        if not ready then return nil, message, code, hint end
+        if node.status().feature_level < 3 then
+            return nil, "reports need the ledger, which starts at feature level 3", "NOTREADY", "upgrade all nodes"
+        end
+        local totals
+        totals, message, code = node.totals { sales = kind.sales, bounds = bounds, by = by,
+            only = { event = req.event, user = req.user, method = req.method } }
+        if not totals then return nil, message, code, "choose a shorter period, or fewer groups with --by" end
+        local rows, columns = sorted_rows(kind, totals, groups, zone, first_day), columns_of(kind, groups)
+        if req.csv then return as_csv(kind, rows, columns) end
+        return rows, { columns = columns }
+    end
+end
+
+-- ---- Definitions ---------------------------------------------------------------------
+
+--- Returns the options that both reports have, followed by `extra`.
+local function options_of(kind, extra)
+    return {
+        { "from", "string", meta = "DAY", help = "the first day, such as 2026-05-01, `yesterday` or `today` (the "
+            .. "default), or a time such as '2026-05-01 18:00'" },
+        { "to", "string", meta = "DAY", help = "the last day, which is included, or the time at which the period "
+            .. "ends; the default is `today`" },
+        { "zone", "string", help = "the time zone of the days; the default is `web.shop.time_zone`, or else UTC" },
+        { "by", "string", meta = "GROUP[,GROUP...]", default = kind.by,
+            help = "the groups, in sort order: any of " .. table.concat(kind.groups, ", ") },
+        { "event", "event", meta = "E", help = "only this event, which may have been removed" },
+        { "user", "string", meta = "NAME", help = "only what this user recorded" },
+        { "csv", "bool", help = "return a CSV file for a spreadsheet, as a string" },
+        extra,
+    }
+end
+
+local ERRORS = {
+    BADARG = "The period, the time zone or a group is invalid.",
+    LIMIT = "The report has more than 50,000 rows.",
+    NOTREADY = "The cluster has not reached feature level 3.",
+}
+
+return {
+    command {
+        name = "takings", kind = "node", group = "orders", access = "operator",
+        since = "0.3.0", response = "Takings[]|string",
+        summary = "Report the money received and refunded, by day, user and method",
+        example = "takings --from 2026-05-01 --to 2026-05-31 --zone Europe/Berlin",
+        description = [[Adds up the ledger's payments and refunds in a period, separately for each currency. An unpaid
+            order counts when it is paid, and a refund counts when it is made. The report includes orders and events
+            that have since been deleted.]],
+        options = options_of(TAKINGS, { "method", "string", help = "only this payment method" }),
+        errors = ERRORS,
+        run = report(TAKINGS),
+    },
+    command {
+        name = "sales", kind = "node", group = "orders", access = "operator",
+        since = "0.3.0", response = "Sales[]|string",
+        summary = "Report the tickets sold, by event, category and ticket type",
+        example = "sales --from 2026-01-01 --by event,category",
+        description = [[Adds up the tickets that were booked in a period, whether or not they are paid, separately for
+            each currency. A cancellation is subtracted at the time of the cancellation. Fees, taxes and discounts are
+            in a row without a category or type. The report includes orders and events that have since been deleted.]],
+        options = options_of(SALES),
+        errors = ERRORS,
+        run = report(SALES),
+    },
+}

@@ -1,0 +1,82 @@
+--- The command `search`. It is a node command so that it can work in slices, and so that its text never enters the
+--- replicated log. Error messages must not quote the text either.
+local node = ...
+
+local LIMIT_DEFAULT, LIMIT_MAX = 100, 1000
+local COLUMNS = { "order", "status", "name", "email", "phone", "customer", "event", "seats", "price", "currency" }
+
+--- Returns one contact detail of an order, from its contact or else from its metadata.
+---@param order table An order as `order` returns it.
+---@param name "name"|"email"|"phone"
+---@return string?
+local function contact_detail(order, name)
+    local value = (order.contact or {})[name]
+    if value == nil and type(order.metadata) == "table" then value = order.metadata[name] end
+    if type(value) == "string" or math.type(value) == "integer" then return tostring(value) end
+    return nil
+end
+
+--- Converts orders to the rows of the response.
+local function found_orders(orders)
+    local rows = json.list()
+    for i, order in ipairs(orders) do
+        rows[i] = { order = order.order, status = order.status, customer = order.customer, seats = order.seats,
+            price = order.price, currency = order.currency, name = contact_detail(order, "name"),
+            email = contact_detail(order, "email"), phone = contact_detail(order, "phone") }
+    end
+    return rows
+end
+
+--- Returns the command that lists the matches after the order `last`.
+local function next_command(req, text, last)
+    local words = { ("search '%s'"):format((text:gsub("'", ""))) } -- A search ignores apostrophes.
+    if req.event then words[#words + 1] = "--event " .. req.event end
+    if req.limit then words[#words + 1] = "--limit " .. req.limit end
+    words[#words + 1] = "--after " .. last
+    return table.concat(words, " ")
+end
+
+local function search(_, req)
+    local text, limit = table.concat(req.text, " "), req.limit or LIMIT_DEFAULT
+    if limit < 1 or limit > LIMIT_MAX then
+        return nil, ("--limit must be between 1 and %d"):format(LIMIT_MAX), "BADARG"
+    end
+    -- Like every local read, this waits until the node has applied the caller's own writes.
+    local orders, message, code, hint = usher.call("usher:lookup-orders", {})
+    if not orders then return nil, message, code, hint end
+    local ids, more
+    if #orders == 0 then
+        ids, more, code = node.search(text, limit, req.event, req.after)
+        if not ids then return nil, more, code end
+        orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
+        if not orders then return nil, message, code, hint end
+    end
+    local rows = found_orders(orders)
+    if more and #ids > 0 then rows[#rows + 1] = { more = true, next = next_command(req, text, ids[#ids]) } end
+    return rows, { columns = COLUMNS }
+end
+
+return command {
+    name = "search", kind = "node", group = "orders", access = "operator",
+    since = "0.3.0", response = "FoundOrders",
+    summary = "Find orders by name, email address, phone number, seat or code",
+    example = "search ann --limit 10",
+    description = [[Searches all orders of all events, including those that have ended, and lists the newest first.
+        Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
+        the order's ID. Case, accents, apostrophes and the order of the words do not matter. A ticket code finds its
+        order.
+
+        The search text is never logged, and `monitor` does not show it.]],
+    args = { { "text", "string", many = true, meta = "WORD", help = "the words to search for" } },
+    options = {
+        { "event", "event", meta = "E", help = "only orders for this event" },
+        { "limit", "int", help = "the maximum number of orders, from 1 to 1000; a page has 100 by default" },
+        { "after", "string", meta = "ORDER", help = "continue the list after this order" },
+    },
+    errors = {
+        BADARG = "The text has no letter or digit, more than 12 words or more than 256 bytes, or `--limit` is out of "
+            .. "range.",
+        NOTFOUND = "The event, or the order given with `--after`, does not exist.",
+    },
+    run = search,
+}

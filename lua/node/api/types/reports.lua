@@ -1,0 +1,49 @@
+--- The response types for searches and reports.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+
+section "Searches and reports"
+
+alias("FoundOrders", "(FoundOrder|More)[]", "The orders that match a search, newest first.")
+
+object("FoundOrder", "An order that matches a search. The command `order` returns its other fields.", {
+    { "order", "string", "The order's ID." },
+    { "status", "OrderStatus", "The order's status." },
+    declare.CUSTOMER,
+    { "name?", "string", "The buyer's name, from the order's contact details or its metadata." },
+    { "email?", "string", "The buyer's email address." },
+    { "phone?", "string", "The buyer's phone number." },
+    { "seats", "Seat[]", "The order's seats." },
+    { "price", "money", "The total price." },
+    { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
+})
+
+object("ReportGroup", "The group that a row of a report adds up. A row has the fields that `--by` names, unless they "
+    .. "are empty.", {
+    { "day?", "string", "The day in the report's time zone, such as `2026-05-01`." },
+    { "user?", "string", "The user who recorded the entries. It is absent for the shop's guests." },
+    { "event?", "string", "The event's ID. Money and charges belong to the first event of their order." },
+    { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
+    { "zone", "string", "The report's time zone." },
+})
+
+object("Takings", "The payments and refunds of one group.", {
+    extends = "ReportGroup",
+    { "method?", "string", "The payment method, such as `cash`, or `elsewhere` if the client gave none." },
+    { "payments", "integer", "The number of payments." },
+    { "received", "money", "The sum of the payments." },
+    { "refunded", "money", "The sum of the refunds that were made." },
+    { "net", "money", "`received` less `refunded`." },
+})
+
+object("Sales", "The sales of one group, less its cancellations. Any of the sums can be negative.", {
+    extends = "ReportGroup",
+    { "category?", "string", "The price category." },
+    { "type?", "string", "The ticket type." },
+    { "tickets", "integer", "The number of tickets." },
+    { "ticket_prices", "money", "The sum of the tickets' prices." },
+    { "charges", "money", "The sum of fees, added taxes, discounts and adjustments." },
+    { "total", "money", "`ticket_prices` plus `charges`." },
+})
+
+return true

@@ -1,0 +1,143 @@
+--- The command `search`, and the retention of ended orders.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+local json = require "cjson"
+
+describe("search", function()
+    local c, web, leader
+    local order = {} -- The IDs of the orders, by customer.
+    local function book(event, customer, seat, metadata, ...)
+        order[customer] = c:must(leader, "book", event, customer, seat, "--metadata", json.encode(metadata), ...).order
+    end
+    local function customers(rows)
+        local names = {}
+        for i, row in ipairs(rows) do names[i] = row.customer or "more" end
+        return table.concat(names, " ")
+    end
+    local function found(...) return customers(c:must(leader, "search", ...)) end
+
+    setup(function()
+        local port = cluster.free_port(3)
+        c = cluster.new { profile = ('web = { listen = "localhost:%d" }'):format(port) }
+        web, leader = curl.new(port), c:leader()
+        for i = 1, 14 do c:must(leader, "add-event", "e" .. i, '[{"row":"A","seats":20}]') end
+        book("e1", "c1", "A1", { name = "Inés Muñoz", phone = "+49 (0)30 / 123-4567" })
+        book("e1", "c2", "A2", { name = "Jörg Weiß", phone = "020 7946 0958" })
+        book("e2", "c3", "A1", { name = "Seán O’Brien", email = "sean@xn--bcher-kva.example" })
+        book("e14", "c4", "A10", { name = "Nora Near", email = "nora@müller.example" }, "--code", "Autumn")
+        c:must(leader, "cancel", order.c2)
+    end)
+    teardown(function() c:close() end)
+
+    it("ignores case, accents, apostrophes and word order, in all events and ended orders", function()
+        for text, expected in pairs {
+            ["ines munoz"] = "c1", ["MUÑOZ, Inés"] = "c1", ["weiss jorg"] = "c2", ["o'brien"] = "c3", obrien = "c3",
+            brien = "c3", ["nora near"] = "c4", ["nora munoz"] = "", ["ora"] = "",
+        } do
+            assert.equal(expected, found(text), text)
+        end
+        assert.equal("c1", found("munoz", "ines"))
+    end)
+
+    it("finds an international domain name in either form", function()
+        assert.equal("c3", found "sean@bücher.example")
+        assert.equal("c3", found "sean@xn--bcher-kva.example")
+        assert.equal("c4", found "nora@xn--mller-kva.example")
+    end)
+
+    it("finds a phone number however it is written", function()
+        for _, text in ipairs { "+49301234567", "030 1234567", "0049 30 123 45 67", "4567", "ines 123-4567" } do
+            assert.equal("c1", found(text), text)
+        end
+        assert.equal("c2", found "+44 20 7946 0958")
+        assert.equal("", found "030 1234568")
+    end)
+
+    it("finds whole seats, customers, order IDs and promotion codes", function()
+        assert.equal("c3 c1", found "a1")
+        assert.equal("c1", found("a1", "--event", "e1"))
+        assert.equal("c2", found "C2")
+        assert.equal("c3", found(order.c3:lower()))
+        assert.equal("c3", found(order.c3:sub(1, 8)))
+        assert.equal("c4", found "AUTUMN")
+    end)
+
+    it("returns the contact details, also over HTTP and on a follower", function()
+        local status, rows = web:post(c:follower(), "/v1/search", { text = { "munoz" } })
+        assert.equal(200, status)
+        assert.same({ order.c1, "booked", "Inés Muñoz", "+49 (0)30 / 123-4567", "A1" },
+            { rows[1].order, rows[1].status, rows[1].name, rows[1].phone, rows[1].seats[1].seat })
+    end)
+
+    it("lists the newest orders first, in pages", function()
+        for i = 1, 5 do book("e3", "p" .. i, "A" .. 10 + i, { name = "Paula Page" }) end
+        local page = c:must(leader, "search", "paula", "--limit", "3")
+        assert.equal("p5 p4 p3 more", customers(page))
+        assert.equal(("search 'paula' --limit 3 --after %s"):format(order.p3), page[4].next)
+        assert.equal("p2 p1", found("paula", "--limit", "3", "--after", order.p3))
+    end)
+
+    it("follows changes, and forgets erased data at once", function()
+        book("e4", "gone", "A15", { name = "Erika Erased" })
+        assert.equal("gone", found "erika")
+        c:must(leader, "set-order", order.gone, "--metadata", '{"name":"Renate Renamed"}')
+        assert.same({ "", "gone" }, { found "erika", found "renate" })
+        c:must(leader, "forget", "gone")
+        assert.same({ "", "" }, { found "renate", found "gone" })
+    end)
+
+    it("finds the orders of a removed event", function()
+        book("e5", "late", "A17", { name = "Lars Late" })
+        c:must(leader, "remove-event", "e5", "--cancel-orders")
+        assert.equal("late", found "lars")
+    end)
+
+    it("rejects invalid requests", function()
+        for _, case in ipairs {
+            { "BADARG", " ?! " }, { "BADARG", ("a"):rep(257) }, { "BADARG", ("a "):rep(13) },
+            { "BADARG", "a", "--limit", "0" }, { "NOTFOUND", "a", "--event", "none" },
+            { "NOTFOUND", "a", "--after", "none" },
+        } do
+            local _, message = c:call(leader, "search", table.unpack(case, 2))
+            assert.equal(case[1], message:match "%u+", case[2])
+        end
+    end)
+
+    it("needs operator access", function()
+        local key = c:must(leader, "key", "create", "shop", "--access", "client").key
+        for _, command in ipairs { "search", "lookup-orders", "takings", "sales" } do
+            local arguments = command == "search" and { text = { "munoz" } } or {}
+            assert.equal(403, (web:post(leader, "/v1/" .. command, arguments, "-H", "Authorization: Bearer " .. key)))
+        end
+    end)
+
+    it("keeps the text out of the logs and the monitor", function()
+        local monitor = process.start({ cluster.usher, "--at", c.nodes[leader].address, "monitor" },
+            { out = c.dir .. "/monitor" })
+        finally(function() monitor:kill(); monitor:wait(10) end)
+        process.wait_for("the monitor shows a search", 20, function()
+            c:must(leader, "search", "Quixote", "--request", "r1")
+            return monitor:output():find "lookup%-orders"
+        end)
+        assert.truthy(monitor:output():find "search")
+        assert.falsy(monitor:output():find "Quixote")
+        assert.equal(1, (process.run { "grep", "-rqi", "quixote", c.dir }))
+    end)
+end)
+
+describe("keep_ended", function()
+    it("sets when ended orders are deleted", function()
+        local c = cluster.new { n = 1, profile = 'keep_ended = "1s"' }
+        finally(function() c:close() end)
+        c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
+        local kept, ended = c:must(1, "book", "1", "ann", "A1").order, c:must(1, "book", "1", "bob", "A2").order
+        c:must(1, "cancel", ended)
+        process.wait_for("the cancelled order is deleted", 20, function()
+            c:must(1, "set", "tick", "1") -- An idle node looks for old orders only once a minute.
+            return not c:call(1, "order", ended)
+        end)
+        assert.equal("booked", c:must(1, "order", kept).status)
+        assert.same({}, c:must(1, "search", "bob"))
+    end)
+end)

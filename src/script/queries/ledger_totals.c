@@ -1,0 +1,403 @@
+/* Computes reports from the ledger. See ledger_totals.h.
+ *
+ * An entry is turned into rows: one for the money that moved, one for each sale line and one for
+ * the charges. A block's summary adds up those rows with all their fields. A report adds up rows
+ * from either source, with only the fields that it groups by.
+ *
+ * The summaries stay valid when a snapshot replaces the store, because the new ledger starts with
+ * the same committed entries. */
+#include "script/queries/ledger_totals.h"
+
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "store/ledger/ledger.h"
+
+#define BLOCK_ENTRIES  8192u
+/* With more rows than this, a block's totals would cost much memory and save little time. */
+#define BLOCK_ROWS_MAX (BLOCK_ENTRIES / 4)
+#define ENTRIES_PER_CHECK                                                                          \
+    32 /* How many entries are read between two checks of the slice's end.                         \
+        */
+#define MINUTE_MS 60000
+
+struct block_summary {
+    uint64_t earliest_ms, latest_ms;
+    bool has_totals;
+    struct row_table totals;
+    /* Each entry's time in minutes. Imported entries are not sorted by time, and this lets a report
+     * skip those outside its period without decoding them. */
+    uint32_t minutes[BLOCK_ENTRIES];
+};
+
+/* ---- Tables of rows ---- */
+
+struct stored_row {
+    int64_t sums[REPORT_SUMS];
+    uint32_t key_at, key_len;
+    uint32_t hash;
+    uint32_t next; /* The next row in the same bucket, counted from 1, or 0. */
+};
+
+static struct stored_row *stored_row_at(const struct row_table *t, uint32_t at)
+{
+    return (struct stored_row *)(void *)t->rows.data + at;
+}
+
+void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out)
+{
+    const struct stored_row *row = stored_row_at(t, at);
+    struct reader key;
+    reader_init(&key, t->keys.data + row->key_at, row->key_len);
+    out->interval = (uint32_t)reader_varint(&key);
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        out->fields[i] = reader_bytes(&key);
+    }
+    memcpy(out->sums, row->sums, sizeof out->sums);
+}
+
+void row_table_close(struct row_table *t)
+{
+    buf_free(&t->keys);
+    buf_free(&t->rows);
+    mem_free(t->buckets);
+    *t = (struct row_table){ 0 };
+}
+
+static void link_row(struct row_table *t, uint32_t at)
+{
+    struct stored_row *row = stored_row_at(t, at);
+    uint32_t *bucket = &t->buckets[row->hash & (t->buckets_count - 1)];
+    row->next = *bucket;
+    *bucket = at + 1;
+}
+
+/* Ensures that there are more buckets than rows. Returns false if memory runs out. */
+static bool reserve_buckets(struct row_table *t)
+{
+    if (t->count < t->buckets_count) {
+        return true;
+    }
+    uint32_t count = t->buckets_count == 0 ? 16 : t->buckets_count * 2;
+    uint32_t *buckets = mem_zalloc(sizeof *buckets * count);
+    if (buckets == NULL) {
+        return false;
+    }
+    mem_free(t->buckets);
+    t->buckets = buckets;
+    t->buckets_count = count;
+    for (uint32_t at = 0; at < t->count; at++) {
+        link_row(t, at);
+    }
+    return true;
+}
+
+/* Returns the stored row of the group that `row` belongs to, and creates it if necessary. Returns
+ * NULL if memory runs out. */
+static struct stored_row *find_group(struct row_table *t, const struct report_row *row)
+{
+    size_t start = t->keys.len;
+    buf_put_varint(&t->keys, row->interval);
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        buf_put_varint(&t->keys, row->fields[i].len);
+        buf_put(&t->keys, row->fields[i].data, row->fields[i].len);
+    }
+    if (t->keys.failed || !reserve_buckets(t)) {
+        return NULL;
+    }
+    const uint8_t *key = t->keys.data + start;
+    struct stored_row new = { .key_at = (uint32_t)start,
+                              .key_len = (uint32_t)(t->keys.len - start) };
+    new.hash = (uint32_t)hash64(key, new.key_len);
+    for (uint32_t n = t->buckets[new.hash &(t->buckets_count - 1)]; n != 0;) {
+        struct stored_row *old = stored_row_at(t, n - 1);
+        if (old->key_len == new.key_len &&
+            memcmp(t->keys.data + old->key_at, key, new.key_len) == 0) {
+            t->keys.len = start;
+            return old;
+        }
+        n = old->next;
+    }
+    buf_put(&t->rows, &new, sizeof new);
+    if (t->rows.failed) {
+        return NULL;
+    }
+    link_row(t, t->count);
+    return stored_row_at(t, t->count++);
+}
+
+/* Adds a row's sums to those of its group. Returns 0, ERR_NOMEM or ERR_LIMIT. */
+static int add_row(struct row_table *t, const struct report_row *row, uint32_t rows_max,
+                   struct error *e)
+{
+    struct stored_row *group = find_group(t, row);
+    if (group == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory for the report");
+    }
+    if (t->count > rows_max) {
+        return error_set(e, ERR_LIMIT, "the report has more than %u rows", rows_max);
+    }
+    for (int i = 0; i < REPORT_SUMS; i++) {
+        if (__builtin_add_overflow(group->sums[i], row->sums[i], &group->sums[i])) {
+            return error_set(e, ERR_LIMIT, "a sum in the report does not fit in 64 bits");
+        }
+    }
+    return 0;
+}
+
+/* ---- The rows of an entry ---- */
+
+typedef int (*report_row_cb)(void *arg, struct report_row *row, struct error *e);
+
+static struct report_row row_for_entry(const struct ledger_entry *entry)
+{
+    return (struct report_row){ .fields = { [REPORT_CURRENCY] = entry->currency,
+                                            [REPORT_USER] = entry->user,
+                                            [REPORT_EVENT] = entry->event } };
+}
+
+/* Calls `cb` with the payment or refund of an entry, if it has one, and returns its result. */
+static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void *arg,
+                       struct error *e)
+{
+    if (entry->kind != LEDGER_PAYMENT && entry->kind != LEDGER_REFUND) {
+        return 0;
+    }
+    struct report_row row = row_for_entry(entry);
+    row.fields[REPORT_METHOD] = entry->method;
+    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT;
+    row.sums[entry->kind == LEDGER_PAYMENT ? SUM_RECEIVED : SUM_REFUNDED] = entry->amount;
+    return cb(arg, &row, e);
+}
+
+/* Calls `cb` with each sale line of an entry and with its charges, until `cb` returns an error. It
+ * consumes entry->lines. */
+static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
+{
+    struct ledger_line line;
+    uint64_t charges = (uint64_t)entry->sold; /* Unsigned, so that partial sums may wrap. */
+    while (ledger_next_line(entry, &line)) {
+        struct report_row row = row_for_entry(entry);
+        row.fields[REPORT_EVENT] = line.event;
+        row.fields[REPORT_CATEGORY] = line.category;
+        row.fields[REPORT_TYPE] = line.type;
+        row.sums[SUM_TICKETS] = line.count;
+        row.sums[SUM_TICKET_PRICES] = line.amount;
+        charges -= (uint64_t)line.amount;
+        if (cb(arg, &row, e) != 0) {
+            return e->code;
+        }
+    }
+    struct report_row row = row_for_entry(entry);
+    row.sums[SUM_CHARGES] = (int64_t)charges;
+    return charges != 0 ? cb(arg, &row, e) : 0;
+}
+
+/* ---- Summaries of blocks ---- */
+
+uint32_t ledger_committed_count(struct store *s)
+{
+    store_rewind(s);
+    uint32_t count = ledger_count(s);
+    store_replay(s);
+    return count;
+}
+
+void ledger_summaries_close(struct ledger_summaries *all)
+{
+    for (uint32_t i = 0; i < all->blocks_count; i++) {
+        row_table_close(&all->blocks[i]->totals);
+        mem_free(all->blocks[i]);
+    }
+    mem_free(all->blocks);
+}
+
+/* Appends an empty block. Returns false if memory runs out. */
+static bool add_block(struct ledger_summaries *all)
+{
+    struct block_summary **blocks =
+        mem_realloc(all->blocks, sizeof *blocks * (all->blocks_count + 1));
+    if (blocks == NULL) {
+        return false;
+    }
+    all->blocks = blocks;
+    struct block_summary *block = mem_zalloc(sizeof *block);
+    if (block == NULL) {
+        return false;
+    }
+    block->earliest_ms = UINT64_MAX;
+    block->has_totals = true;
+    blocks[all->blocks_count++] = block;
+    return true;
+}
+
+static uint32_t minute_of(uint64_t time_ms)
+{
+    return time_ms / MINUTE_MS < UINT32_MAX ? (uint32_t)(time_ms / MINUTE_MS) : UINT32_MAX;
+}
+
+static int add_to_block(void *arg, struct report_row *row, struct error *e)
+{
+    struct block_summary *block = arg;
+    return add_row(&block->totals, row, BLOCK_ROWS_MAX, e);
+}
+
+static void summarize_entry(struct block_summary *block, const struct store *s, uint32_t serial)
+{
+    struct ledger_entry entry;
+    struct error e;
+    ledger_read(s, serial, &entry);
+    block->minutes[(serial - 1) % BLOCK_ENTRIES] = minute_of(entry.time_ms);
+    block->earliest_ms = entry.time_ms < block->earliest_ms ? entry.time_ms : block->earliest_ms;
+    block->latest_ms = entry.time_ms > block->latest_ms ? entry.time_ms : block->latest_ms;
+    if (block->has_totals && (visit_money(&entry, add_to_block, block, &e) != 0 ||
+                              visit_sales(&entry, add_to_block, block, &e) != 0)) {
+        block->has_totals = false; /* Reports read this block's entries instead. */
+        row_table_close(&block->totals);
+    }
+}
+
+bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
+{
+    uint32_t number = all->entries / BLOCK_ENTRIES;
+    uint64_t block_end = ((uint64_t)number + 1) * BLOCK_ENTRIES;
+    if (ledger_count(s) < block_end) {
+        return false;
+    }
+    if (all->committed < block_end) {
+        all->committed = ledger_committed_count(s);
+    }
+    if (all->committed < block_end || (number == all->blocks_count && !add_block(all))) {
+        return false;
+    }
+    do {
+        summarize_entry(all->blocks[number], s, ++all->entries);
+    } while (all->entries < block_end &&
+             (all->entries % ENTRIES_PER_CHECK != 0 || !slice.over(slice.arg)));
+    return true;
+}
+
+/* ---- Reports ---- */
+
+/* Returns the number of bounds that are not after a time. It is 0 before the period, the number of
+ * the interval plus 1 within it, and run->bounds_count after it. */
+static uint32_t bounds_passed(const struct report_run *run, uint64_t time_ms)
+{
+    uint32_t low = 0, high = run->bounds_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (run->bounds[middle] <= time_ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct interval_target {
+    struct report_run *run;
+    uint32_t interval;
+};
+
+/* Adds a row to one interval of a report, unless the report's filters exclude it. */
+static int add_to_report(void *arg, struct report_row *row, struct error *e)
+{
+    const struct interval_target *target = arg;
+    struct report_run *run = target->run;
+    bool is_money = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
+    if (is_money == run->sales) {
+        return 0;
+    }
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        if (run->only[i].data != NULL && !span_eq(run->only[i], row->fields[i])) {
+            return 0;
+        }
+        row->fields[i].len = run->group_by[i] ? row->fields[i].len : 0;
+    }
+    row->interval = target->interval;
+    return add_row(&run->result, row, REPORT_ROWS_MAX, e);
+}
+
+static int report_entry(struct report_run *run, const struct store *s, uint32_t serial,
+                        struct error *e)
+{
+    struct ledger_entry entry;
+    ledger_read(s, serial, &entry);
+    uint32_t passed = bounds_passed(run, entry.time_ms);
+    if (passed == 0 || passed == run->bounds_count) {
+        return 0;
+    }
+    struct interval_target target = { run, passed - 1 };
+    return run->sales ? visit_sales(&entry, add_to_report, &target, e)
+                      : visit_money(&entry, add_to_report, &target, e);
+}
+
+/* Reads up to ENTRIES_PER_CHECK entries of the current block. Its summary may be NULL. */
+static int report_entries(struct report_run *run, const struct store *s,
+                          const struct block_summary *block, struct error *e)
+{
+    uint32_t from = minute_of(run->bounds[0]), to = minute_of(run->bounds[run->bounds_count - 1]);
+    uint32_t decoded = 0;
+    do {
+        uint32_t minute = block != NULL ? block->minutes[run->entries_read % BLOCK_ENTRIES] : from;
+        run->entries_read++;
+        if (minute >= from && minute <= to) {
+            decoded++;
+            if (report_entry(run, s, run->entries_read, e) != 0) {
+                return e->code;
+            }
+        }
+    } while (decoded < ENTRIES_PER_CHECK && run->entries_read < run->entries &&
+             run->entries_read % BLOCK_ENTRIES != 0);
+    return 0;
+}
+
+static int report_totals(struct interval_target target, const struct row_table *totals,
+                         struct error *e)
+{
+    for (uint32_t at = 0; at < totals->count; at++) {
+        struct report_row row;
+        row_table_read(totals, at, &row);
+        if (add_to_report(&target, &row, e) != 0) {
+            return e->code;
+        }
+    }
+    return 0;
+}
+
+/* Adds the next block to the report, or skips it, or reads some of its entries. */
+static int report_step(const struct ledger_summaries *all, const struct store *s,
+                       struct report_run *run, struct error *e)
+{
+    uint32_t number = run->entries_read / BLOCK_ENTRIES;
+    const struct block_summary *block =
+        number < all->entries / BLOCK_ENTRIES ? all->blocks[number] : NULL;
+    if (block == NULL || run->entries_read % BLOCK_ENTRIES != 0 ||
+        run->entries - run->entries_read < BLOCK_ENTRIES) {
+        return report_entries(run, s, block, e);
+    }
+    uint32_t passed = bounds_passed(run, block->earliest_ms);
+    bool outside = passed == 0 || passed == run->bounds_count;
+    if (passed != bounds_passed(run, block->latest_ms) || (!outside && !block->has_totals)) {
+        return report_entries(run, s, block, e);
+    }
+    run->entries_read += BLOCK_ENTRIES;
+    return outside ? 0
+                   : report_totals((struct interval_target){ run, passed - 1 }, &block->totals, e);
+}
+
+int report_continue(const struct ledger_summaries *all, const struct store *s,
+                    struct report_run *run, struct work_slice slice, bool *done, struct error *e)
+{
+    int code = 0;
+    while (code == 0 && run->entries_read < run->entries) {
+        code = report_step(all, s, run, e);
+        if (slice.over(slice.arg)) {
+            break;
+        }
+    }
+    *done = run->entries_read == run->entries;
+    return code;
+}

@@ -1,0 +1,87 @@
+/* Sums up the ledger's entries over a period, grouped by any of their fields, in slices.
+ *
+ * Entries never change, so each node keeps summaries of blocks of committed entries. A report adds
+ * a block's totals instead of its entries if the whole block falls into one of its intervals. The
+ * summaries are local and only save time: a report reads the entries that they do not cover. */
+#ifndef USHER_SCRIPT_LEDGER_TOTALS_H
+#define USHER_SCRIPT_LEDGER_TOTALS_H
+
+#include "script/queries/work_slice.h"
+#include "store/store.h"
+
+#define REPORT_ROWS_MAX 50000
+
+enum report_field {
+    REPORT_CURRENCY,
+    REPORT_USER,
+    REPORT_METHOD,
+    REPORT_EVENT,
+    REPORT_CATEGORY,
+    REPORT_TYPE,
+    REPORT_FIELDS
+};
+
+/* Amounts are in minor currency units. The last three sums are negative for cancellations. */
+enum report_sum {
+    SUM_PAYMENTS, /* The number of payments. */
+    SUM_RECEIVED,
+    SUM_REFUNDED, /* Refunds that were made. Those that are only owed do not count. */
+    SUM_TICKETS,  /* The number of tickets. */
+    SUM_TICKET_PRICES,
+    SUM_CHARGES, /* Fees, taxes, discounts and adjustments. They have no category or type. */
+    REPORT_SUMS
+};
+
+/* The sums of one group. Fields that the report does not group by are empty. */
+struct report_row {
+    uint32_t interval; /* Counted from 0. */
+    struct span fields[REPORT_FIELDS];
+    int64_t sums[REPORT_SUMS];
+};
+
+/* A hash table of rows. Zero it before first use. */
+struct row_table {
+    struct buf keys; /* The encoded interval and fields of each row. */
+    struct buf rows; /* An array of struct stored_row. */
+    uint32_t *buckets;
+    uint32_t buckets_count, count;
+};
+/* Decodes row number `at`, counted from 0. Its spans are valid until the table changes. */
+void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out);
+void row_table_close(struct row_table *t);
+
+/* Zero it before first use, and free its memory with ledger_summaries_close(). */
+struct ledger_summaries {
+    struct block_summary **blocks;
+    uint32_t blocks_count; /* The last block may be incomplete. */
+    uint32_t entries;      /* The number of entries that the blocks cover. */
+    uint32_t committed;    /* At least this many entries are committed. */
+};
+void ledger_summaries_close(struct ledger_summaries *all);
+/* Summarizes new entries. Returns true if it should be called again soon. */
+bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
+                             struct work_slice slice);
+
+/* Returns the number of committed entries. The store must not be rewound. */
+uint32_t ledger_committed_count(struct store *s);
+
+/* A report in progress. Zero it, set the members up to `entries`, and close `result` at the end. */
+struct report_run {
+    /* Ascending times in ms since 1970, at least two. Interval i includes bounds[i] and excludes
+     * bounds[i + 1]. */
+    const uint64_t *bounds;
+    uint32_t bounds_count;
+    bool sales; /* Sums up tickets and charges instead of payments and refunds. */
+    bool group_by[REPORT_FIELDS];
+    struct span only[REPORT_FIELDS]; /* The value that a field must have, unless `data` is NULL. */
+    uint32_t entries;                /* The report covers this many entries, all committed. */
+
+    uint32_t entries_read;
+    struct row_table result;
+};
+/* Continues a report, and sets *done when run->result is complete. Returns 0, ERR_NOMEM, or
+ * ERR_LIMIT if there are more than REPORT_ROWS_MAX rows or a sum does not fit in 64 bits. */
+int report_continue(const struct ledger_summaries *all, const struct store *s,
+                    struct report_run *run, struct work_slice slice, bool *done, struct error *e);
+
+#endif

@@ -1,0 +1,308 @@
+/* Runs searches and reports on the event loop. See queries.h.
+ *
+ * A booking only marks its order as changed. A timer updates the derived data in short slices,
+ * which follow each other closely while the node is idle, and take about 1% of the time while it is
+ * writing. Results never depend on how far that work has got. */
+#include "script/queries/queries.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "script/queries/ledger_totals.h"
+#include "script/queries/search_index.h"
+#include "script/tasks/task.h"
+#include "store/records/orders/order_slots.h"
+
+#define SLICE_NS       (1000ull * 1000)
+#define BUSY_SLICE_NS  (200ull * 1000)
+#define BUSY_PAUSE_MS  20
+#define ROWS_PER_SLICE 500 /* The number of a report's rows that one slice converts to Lua. */
+
+struct queries {
+    struct scripts *scripts;
+    struct search_index index;
+    struct ledger_summaries summaries;
+    struct env_timer *timer;
+    bool catching_up;   /* The timer is running. */
+    uint64_t log_index; /* The store's log index at the previous background slice. */
+    uint64_t slice_end_ns;
+};
+
+static bool is_slice_over(void *arg)
+{
+    const struct queries *q = arg;
+    struct env *env = q->scripts->env;
+    return env->ops->mono_ns(env) >= q->slice_end_ns;
+}
+
+static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
+{
+    struct env *env = q->scripts->env;
+    q->slice_end_ns = env->ops->mono_ns(env) + length_ns;
+    return (struct work_slice){ is_slice_over, q };
+}
+
+/* ---- Work in the background ---- */
+
+/* Updates the ledger's summaries and then the search index, and schedules the next slice if work
+ * is left. */
+static void update_one_slice(void *arg)
+{
+    struct queries *q = arg;
+    struct scripts *s = q->scripts;
+    q->catching_up = false;
+    if (s->halting || s->cluster == NULL) {
+        return;
+    }
+    struct store *store = cluster_store(s->cluster);
+    bool busy = store_index(store) != q->log_index, done;
+    struct work_slice slice = begin_slice(q, busy ? BUSY_SLICE_NS : SLICE_NS);
+    struct error e;
+    q->log_index = store_index(store);
+    /* If memory runs out, the next tick tries again, and a search reports the error. */
+    q->catching_up = ledger_summaries_update(&q->summaries, store, slice) ||
+                     (search_index_update(&q->index, store, slice, &done, &e) == 0 && !done);
+    if (q->catching_up) {
+        s->env->ops->timer_start(q->timer, busy ? BUSY_PAUSE_MS : 1);
+    }
+}
+
+void queries_tick(struct queries *q)
+{
+    if (!q->catching_up) {
+        update_one_slice(q);
+    }
+}
+
+struct queries *queries_new(struct scripts *s)
+{
+    struct queries *q = mem_zalloc(sizeof *q);
+    if (q == NULL) {
+        return NULL;
+    }
+    q->scripts = s;
+    q->timer = s->env->ops->timer_new(s->env, update_one_slice, q);
+    if (q->timer == NULL) {
+        mem_free(q);
+        return NULL;
+    }
+    return q;
+}
+
+void queries_free(struct queries *q)
+{
+    if (q != NULL) {
+        q->scripts->env->ops->timer_free(q->timer);
+        search_index_close(&q->index);
+        ledger_summaries_close(&q->summaries);
+        mem_free(q);
+    }
+}
+
+/* ---- Helpers for the Lua functions ---- */
+
+static int push_failure(lua_State *L, const struct error *e)
+{
+    lua_pushnil(L);
+    lua_pushstring(L, e->message);
+    lua_pushstring(L, error_wire(e->code));
+    return 3;
+}
+
+/* Pushes zeroed memory that Lua owns, so that `close` runs even if the task is killed. [-0, +1] */
+static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
+{
+    void *memory = lua_newuserdatauv(L, bytes, 0);
+    memset(memory, 0, bytes);
+    lua_createtable(L, 0, 1);
+    lua_pushcfunction(L, close);
+    lua_setfield(L, -2, "__gc");
+    lua_setmetatable(L, -2);
+    return memory;
+}
+
+/* ---- node.search ---- */
+
+/* Pushes the IDs of the hits that still exist, and whether the search found one more than that. */
+static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
+{
+    bool more = run->hits_count == run->limit;
+    lua_Integer count = 0;
+    lua_newtable(L);
+    for (uint32_t i = 0; i < run->hits_count - more; i++) {
+        uint64_t serial;
+        const struct order *o = store_slot_order(store, run->hits[i].slot, &serial);
+        if (serial == run->hits[i].serial) {
+            lua_pushlstring(L, order_id(o).data, order_id(o).len);
+            lua_rawseti(L, -2, ++count);
+        }
+    }
+    lua_pushboolean(L, more);
+    return 2;
+}
+
+/* Runs one slice of the search at stack index 1, and yields if it is not finished. */
+static int search_one_slice(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    struct queries *q = script_vm(L)->scripts->queries;
+    struct store *store = cluster_store(script_cluster(L));
+    struct search_run *run = lua_touserdata(L, 1);
+    struct error e;
+    bool done;
+    if (search_continue(&q->index, store, run, begin_slice(q, SLICE_NS), &done, &e) != 0) {
+        return push_failure(L, &e);
+    }
+    return done ? push_hits(L, store, run) : await_next_iteration(L, 0, search_one_slice);
+}
+
+static int free_search(lua_State *L)
+{
+    struct search_run *run = lua_touserdata(L, 1);
+    search_query_free(&run->query);
+    return 0;
+}
+
+int node_search(lua_State *L)
+{
+    struct span text, event_id, after;
+    text.data = luaL_checklstring(L, 1, &text.len);
+    lua_Integer limit = luaL_checkinteger(L, 2);
+    event_id.data = luaL_optlstring(L, 3, NULL, &event_id.len);
+    after.data = luaL_optlstring(L, 4, NULL, &after.len);
+    luaL_argcheck(L, limit >= 1 && limit <= SEARCH_RESULTS_MAX, 2, "out of range");
+    const struct store *store = cluster_store(script_cluster(L));
+    const struct event *ev = event_id.data != NULL ? store_event(store, event_id) : NULL;
+    struct search_run *run = push_owned(L, sizeof *run, free_search);
+    struct error e;
+    run->limit = (uint32_t)limit + 1;
+    run->before = after.data != NULL ? store_order_serial(store, after) : UINT64_MAX;
+    if (event_id.data != NULL && ev == NULL) {
+        (void)error_set(&e, ERR_NOTFOUND, "the event '%.*s' does not exist", SPAN_ARG(event_id));
+        return push_failure(L, &e);
+    }
+    if (run->before == 0) {
+        (void)error_set(&e, ERR_NOTFOUND, "the order given with --after does not exist");
+        return push_failure(L, &e);
+    }
+    if (search_query_parse(&run->query, text, ev != NULL ? ev->number : 0, &e) != 0) {
+        return push_failure(L, &e);
+    }
+    lua_replace(L, 1);
+    return search_one_slice(L, LUA_OK, 0);
+}
+
+/* ---- node.totals ---- */
+
+/* The Lua stack of node.totals. The options keep the strings of the filters alive. */
+enum { AT_OPTIONS = 1, AT_BOUNDS, AT_RUN, AT_ROWS };
+
+static const char *const field_names[REPORT_FIELDS] = { "currency", "user",     "method",
+                                                        "event",    "category", "type" };
+static const char *const sum_names[REPORT_SUMS] = { "payments", "received",      "refunded",
+                                                    "tickets",  "ticket_prices", "charges" };
+
+/* [-0, +1] */
+static void push_report_row(lua_State *L, const struct report_row *row)
+{
+    lua_createtable(L, 0, 1 + REPORT_FIELDS + REPORT_SUMS);
+    script_set_integer(L, "interval", row->interval + 1);
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        if (row->fields[i].len > 0) {
+            lua_pushlstring(L, row->fields[i].data, row->fields[i].len);
+            lua_setfield(L, -2, field_names[i]);
+        }
+    }
+    for (int i = 0; i < REPORT_SUMS; i++) {
+        lua_pushinteger(L, row->sums[i]);
+        lua_setfield(L, -2, sum_names[i]);
+    }
+}
+
+/* Converts one slice of a finished report's rows, of which `converted` are already in the list. */
+static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
+{
+    (void)status;
+    struct report_run *run = lua_touserdata(L, AT_RUN);
+    uint32_t at = (uint32_t)converted;
+    for (; at < run->result.count && at < converted + ROWS_PER_SLICE; at++) {
+        struct report_row row;
+        row_table_read(&run->result, at, &row);
+        push_report_row(L, &row);
+        lua_rawseti(L, AT_ROWS, at + 1);
+    }
+    if (at < run->result.count) {
+        return await_next_iteration(L, at, convert_one_slice);
+    }
+    row_table_close(&run->result);
+    return 1;
+}
+
+static int report_one_slice(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    struct queries *q = script_vm(L)->scripts->queries;
+    const struct store *store = cluster_store(script_cluster(L));
+    struct report_run *run = lua_touserdata(L, AT_RUN);
+    struct error e;
+    bool done;
+    if (report_continue(&q->summaries, store, run, begin_slice(q, SLICE_NS), &done, &e) != 0) {
+        row_table_close(&run->result);
+        return push_failure(L, &e);
+    }
+    if (!done) {
+        return await_next_iteration(L, 0, report_one_slice);
+    }
+    lua_createtable(L, (int)run->result.count, 0);
+    return convert_one_slice(L, LUA_OK, 0);
+}
+
+static int free_report(lua_State *L)
+{
+    struct report_run *run = lua_touserdata(L, 1);
+    row_table_close(&run->result);
+    return 0;
+}
+
+/* Pushes the option `bounds` as a C array that Lua owns, and returns its length. [-0, +1] */
+static uint32_t push_bounds(lua_State *L)
+{
+    lua_getfield(L, AT_OPTIONS, "bounds");
+    luaL_checktype(L, -1, LUA_TTABLE);
+    uint32_t count = (uint32_t)lua_rawlen(L, -1);
+    luaL_argcheck(L, count >= 2, AT_OPTIONS, "a period needs two bounds");
+    uint64_t *bounds = lua_newuserdatauv(L, sizeof *bounds * count, 0);
+    for (uint32_t i = 0; i < count; i++) {
+        lua_rawgeti(L, -2, i + 1);
+        lua_Integer time_ms = luaL_checkinteger(L, -1);
+        bounds[i] = time_ms > 0 ? (uint64_t)time_ms : 0;
+        lua_pop(L, 1);
+    }
+    lua_remove(L, -2);
+    return count;
+}
+
+int node_totals(lua_State *L)
+{
+    luaL_checktype(L, AT_OPTIONS, LUA_TTABLE);
+    lua_settop(L, AT_OPTIONS);
+    uint32_t bounds_count = push_bounds(L);
+    struct report_run *run = push_owned(L, sizeof *run, free_report);
+    run->bounds = lua_touserdata(L, AT_BOUNDS);
+    run->bounds_count = bounds_count;
+    lua_getfield(L, AT_OPTIONS, "sales");
+    run->sales = lua_toboolean(L, -1);
+    lua_getfield(L, AT_OPTIONS, "by");
+    lua_getfield(L, AT_OPTIONS, "only");
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        lua_getfield(L, -2, field_names[i]);
+        run->group_by[i] = lua_toboolean(L, -1);
+        if (lua_getfield(L, -2, field_names[i]) == LUA_TSTRING) {
+            run->only[i].data = lua_tolstring(L, -1, &run->only[i].len);
+        }
+        lua_pop(L, 2);
+    }
+    lua_settop(L, AT_RUN);
+    run->entries = ledger_committed_count(cluster_store(script_cluster(L)));
+    return report_one_slice(L, LUA_OK, 0);
+}

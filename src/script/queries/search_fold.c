@@ -1,0 +1,258 @@
+/* Folds text for searching. See search_fold.h. Any input is accepted, and the only possible failure
+ * is that the output buffer runs out of memory. */
+#include "script/queries/search_fold.h"
+
+#include <string.h>
+#include <utf8proc.h>
+
+#include "base/text.h"
+
+/* ---- International domain names ---- */
+
+#define LABEL_BYTES_MAX 63 /* The longest label of a domain name (RFC 1035). */
+#define CODE_POINT_MAX  0x10ffff
+static const char label_prefix[] = "xn--";
+
+/* The parameters of Punycode (RFC 3492, section 5). */
+enum { BASE = 36, TMIN = 1, TMAX = 26, SKEW = 38, DAMP = 700, FIRST_BIAS = 72, FIRST_POINT = 128 };
+
+/* Returns the value of a letter or digit in Punycode, or BASE for any other character. */
+static uint32_t punycode_digit(char c)
+{
+    if (c >= '0' && c <= '9') {
+        return (uint32_t)(c - '0' + 26);
+    }
+    int lower = c | 0x20;
+    return lower >= 'a' && lower <= 'z' ? (uint32_t)(lower - 'a') : BASE;
+}
+
+/* Returns the bias for the next number, after `delta` has produced character number `count`. */
+static uint64_t adapt_bias(uint64_t delta, size_t count, bool first)
+{
+    uint64_t bias = 0;
+    delta /= first ? DAMP : 2;
+    delta += delta / count;
+    for (; delta > (BASE - TMIN) * TMAX / 2; bias += BASE) {
+        delta /= BASE - TMIN;
+    }
+    return bias + (BASE - TMIN + 1) * delta / (delta + SKEW);
+}
+
+/* Reads the variable-length number at *at and advances *at. Returns false if it is malformed. */
+static bool read_delta(struct span code, size_t *at, uint64_t bias, uint64_t *delta)
+{
+    uint64_t weight = 1;
+    *delta = 0;
+    for (uint64_t k = BASE; *at < code.len && weight <= UINT32_MAX; k += BASE) {
+        uint32_t digit = punycode_digit(code.data[(*at)++]);
+        uint64_t threshold = k <= bias ? TMIN : k - bias < TMAX ? k - bias : TMAX;
+        if (digit == BASE) {
+            return false;
+        }
+        *delta += digit * weight;
+        if (digit < threshold) {
+            return true;
+        }
+        weight *= BASE - threshold;
+    }
+    return false;
+}
+
+/* Decodes at most LABEL_BYTES_MAX bytes of Punycode. Returns the number of code points, or 0 if the
+ * text is malformed. */
+static size_t punycode_decode(struct span code, int32_t points[LABEL_BYTES_MAX])
+{
+    const char *hyphen = memrchr(code.data, '-', code.len);
+    size_t count = hyphen != NULL ? (size_t)(hyphen - code.data) : 0, basic = count;
+    for (size_t i = 0; i < count; i++) {
+        points[i] = (uint8_t)code.data[i];
+    }
+    uint64_t point = FIRST_POINT, bias = FIRST_BIAS, position = 0, delta;
+    for (size_t at = count > 0 ? count + 1 : 0; at < code.len; count++) {
+        if (!read_delta(code, &at, bias, &delta)) {
+            return 0;
+        }
+        bias = adapt_bias(delta, count + 1, count == basic);
+        point += (position + delta) / (count + 1);
+        position = (position + delta) % (count + 1);
+        if (point > CODE_POINT_MAX) {
+            return 0;
+        }
+        memmove(points + position + 1, points + position, sizeof *points * (count - position));
+        points[position++] = (int32_t)point;
+    }
+    return count;
+}
+
+/* If `text` starts with a valid `xn--` label, decodes it into `points` and returns its length in
+ * bytes. Otherwise it returns 0. */
+static size_t read_encoded_label(struct span text, int32_t points[LABEL_BYTES_MAX], size_t *count)
+{
+    size_t start = sizeof label_prefix - 1, end = start;
+    if (text.len < start || !text_ieq(span_make(text.data, start), span_of(label_prefix))) {
+        return 0;
+    }
+    while (end < text.len && (text.data[end] == '-' || punycode_digit(text.data[end]) != BASE)) {
+        end++;
+    }
+    if (end > LABEL_BYTES_MAX) {
+        return 0;
+    }
+    *count = punycode_decode(span_make(text.data + start, end - start), points);
+    return *count > 0 ? end : 0;
+}
+
+/* ---- Words ---- */
+
+struct word_writer {
+    struct buf *out;
+    bool in_word;
+};
+
+static void continue_word(struct word_writer *w)
+{
+    if (!w->in_word) {
+        buf_put_u8(w->out, ' ');
+        w->in_word = true;
+    }
+}
+
+static void put_ascii(struct word_writer *w, int c)
+{
+    int lower = c >= 'A' && c <= 'Z' ? c | 0x20 : c;
+    if ((lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9')) {
+        continue_word(w);
+        buf_put_u8(w->out, (uint8_t)lower);
+    } else if (c != '\'' && c != '`') {
+        w->in_word = false;
+    }
+}
+
+/* Returns the ASCII spelling of a lower-case letter that Unicode does not decompose, "" for a
+ * character that is used as an apostrophe, and NULL for any other. */
+static const char *ascii_spelling(int32_t c)
+{
+    switch (c) {
+    case 0xe6: return "ae";  /* æ */
+    case 0xf0:               /* ð */
+    case 0x111: return "d";  /* đ */
+    case 0xf8: return "o";   /* ø */
+    case 0xfe: return "th";  /* þ */
+    case 0x127: return "h";  /* ħ */
+    case 0x131: return "i";  /* ı */
+    case 0x142: return "l";  /* ł */
+    case 0x153: return "oe"; /* œ */
+    case 0xb4:
+    case 0x2b9:
+    case 0x2bb:
+    case 0x2bc:
+    case 0x2018:
+    case 0x2019:
+    case 0x2032: return "";
+    default: return NULL;
+    }
+}
+
+/* Appends one code point that is already decomposed and in lower case. */
+static void put_decomposed(struct word_writer *w, int32_t c)
+{
+    const char *spelling = ascii_spelling(c);
+    utf8proc_category_t category = utf8proc_category(c);
+    bool letter = category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_LO;
+    bool number = category >= UTF8PROC_CATEGORY_ND && category <= UTF8PROC_CATEGORY_NO;
+    if (c < 0x80) {
+        put_ascii(w, c);
+    } else if (spelling != NULL) {
+        for (; *spelling != 0; spelling++) {
+            put_ascii(w, *spelling);
+        }
+    } else if (letter || number) {
+        continue_word(w);
+        text_put_character(w->out, (uint32_t)c);
+    } else {
+        w->in_word = false;
+    }
+}
+
+static void put_code_point(struct word_writer *w, int32_t c)
+{
+    const utf8proc_option_t options = UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |
+                                      UTF8PROC_STRIPMARK | UTF8PROC_IGNORE;
+    /* The longest decomposition in Unicode has 18 code points. */
+    utf8proc_int32_t parts[32] = { c };
+    const utf8proc_ssize_t capacity = sizeof parts / sizeof parts[0];
+    /* An acute accent that stands for an apostrophe would decompose into a space. */
+    utf8proc_ssize_t count =
+        ascii_spelling(c) != NULL ? 1 : utf8proc_decompose_char(c, parts, capacity, options, NULL);
+    for (utf8proc_ssize_t i = 0; i < count && count <= capacity; i++) {
+        put_decomposed(w, parts[i]);
+    }
+}
+
+/* Appends the character or `xn--` label at the start of `text`, and returns its length in bytes. */
+static size_t put_next(struct word_writer *w, struct span text)
+{
+    int32_t points[LABEL_BYTES_MAX];
+    size_t count = 0;
+    size_t label_bytes = w->in_word ? 0 : read_encoded_label(text, points, &count);
+    if (label_bytes > 0) {
+        for (size_t i = 0; i < count; i++) {
+            put_code_point(w, points[i]);
+        }
+        return label_bytes;
+    }
+    utf8proc_ssize_t bytes =
+        utf8proc_iterate((const utf8proc_uint8_t *)text.data, (utf8proc_ssize_t)text.len, points);
+    if (bytes <= 0) {
+        return 1;
+    }
+    put_code_point(w, points[0]);
+    return (size_t)bytes;
+}
+
+void search_fold(struct span text, struct buf *out)
+{
+    struct word_writer w = { out, false };
+    for (size_t at = 0; at < text.len;) {
+        int c = (uint8_t)text.data[at];
+        if (c < 0x80 && (w.in_word || (c | 0x20) != label_prefix[0])) {
+            put_ascii(&w, c);
+            at++;
+        } else {
+            at += put_next(&w, span_make(text.data + at, text.len - at));
+        }
+    }
+}
+
+size_t search_plain_separators(struct span text, char *out)
+{
+    size_t len = 0;
+    for (size_t at = 0; at < text.len;) {
+        utf8proc_int32_t c = 0;
+        utf8proc_ssize_t read = utf8proc_iterate((const utf8proc_uint8_t *)text.data + at,
+                                                 (utf8proc_ssize_t)(text.len - at), &c);
+        size_t bytes = read > 0 ? (size_t)read : 1;
+        switch (read > 0 ? utf8proc_category(c) : UTF8PROC_CATEGORY_CF) {
+        case UTF8PROC_CATEGORY_CF: break;
+        case UTF8PROC_CATEGORY_CC:
+        case UTF8PROC_CATEGORY_ZS: out[len++] = ' '; break;
+        case UTF8PROC_CATEGORY_PD: out[len++] = '-'; break;
+        default: memcpy(out + len, text.data + at, bytes); len += bytes;
+        }
+        at += bytes;
+    }
+    return len;
+}
+
+void search_digits(struct span text, struct buf *out)
+{
+    size_t start = out->len;
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.data[i];
+        bool trunk_prefix = c == '0' && out->len > start && text.data[i - 1] == '(' &&
+                            i + 1 < text.len && text.data[i + 1] == ')';
+        if (c >= '0' && c <= '9' && !trunk_prefix) {
+            buf_put_u8(out, (uint8_t)c);
+        }
+    }
+}

@@ -1,0 +1,20 @@
+/* Converts text to the form in which searches compare it. */
+#ifndef USHER_SCRIPT_SEARCH_FOLD_H
+#define USHER_SCRIPT_SEARCH_FOLD_H
+
+#include "base/buf.h"
+
+/* Appends the words of `text`, each preceded by one space. The words are in lower case and have no
+ * accents or apostrophes. Any other punctuation separates words. The `xn--` labels of international
+ * domain names are decoded first, and invalid UTF-8 is skipped. */
+void search_fold(struct span text, struct buf *out);
+
+/* Copies `text` to `out`, which must have text.len bytes, and returns the length of the copy. Every
+ * kind of space and dash becomes the ASCII one, and invisible formatting characters are removed.
+ * Text that was copied from an email or an address book often has those. */
+size_t search_plain_separators(struct span text, char *out);
+
+/* Appends the digits of a phone number. It leaves out the trunk prefix in "+44 (0)20". */
+void search_digits(struct span text, struct buf *out);
+
+#endif

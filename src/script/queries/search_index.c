@@ -1,0 +1,265 @@
+/* Stores the signatures of all orders and searches them. See search_index.h.
+ *
+ * The signatures are bit-sliced: a page covers PAGE_SLOTS orders, and has one row for each bit of
+ * the signature. A search thus tests one bit of all those orders by reading one cache line. */
+#include "script/queries/search_index.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "store/records/orders/order_slots.h"
+
+#define PAGE_SLOTS 512
+
+/* One bit for each slot of a page. */
+struct slot_set {
+    uint64_t words[PAGE_SLOTS / 64];
+};
+
+struct signature_page {
+    struct slot_set rows[SIGNATURE_BITS];
+    struct slot_set used;   /* The slots that have a signature. */
+    uint64_t newest_serial; /* No order in this page has a higher serial. */
+};
+
+static void free_pages(struct search_index *index)
+{
+    for (uint32_t i = 0; i < index->pages_count; i++) {
+        mem_free(index->pages[i]);
+    }
+    mem_free(index->pages);
+    index->pages = NULL;
+    index->pages_count = 0;
+}
+
+void search_index_close(struct search_index *index)
+{
+    free_pages(index);
+    search_document_free(&index->document);
+}
+
+static int fail_no_memory(struct error *e)
+{
+    return error_set(e, ERR_NOMEM, "out of memory for the search index");
+}
+
+/* ---- Indexing ---- */
+
+/* Discards the index if `s` is not the store that it was built from. */
+static void follow_store(struct search_index *index, struct store *s)
+{
+    if (store_claim_changes(s)) {
+        free_pages(index);
+        index->generation++;
+    }
+}
+
+/* Returns the page of a slot and creates it if necessary. Returns NULL if memory runs out. */
+static struct signature_page *page_for(struct search_index *index, uint32_t slot)
+{
+    uint32_t number = slot / PAGE_SLOTS;
+    if (number >= index->pages_count) {
+        uint32_t count = 2 * number + 1;
+        struct signature_page **pages = mem_realloc(index->pages, sizeof *pages * count);
+        if (pages == NULL) {
+            return NULL;
+        }
+        memset(pages + index->pages_count, 0, sizeof *pages * (count - index->pages_count));
+        index->pages = pages;
+        index->pages_count = count;
+    }
+    if (index->pages[number] == NULL) {
+        index->pages[number] = mem_zalloc(sizeof(struct signature_page));
+    }
+    return index->pages[number];
+}
+
+/* Replaces a slot's signature with that of its current order, if it has one. Returns false if
+ * memory runs out. */
+static bool index_slot(struct search_index *index, const struct store *s, uint32_t slot)
+{
+    uint64_t serial, bit = (uint64_t)1 << (slot % 64);
+    uint32_t word = slot % PAGE_SLOTS / 64;
+    const struct order *o = store_slot_order(s, slot, &serial);
+    struct signature_page *page = page_for(index, slot);
+    if (page == NULL || (o != NULL && !search_document_read(&index->document, s, o))) {
+        return false;
+    }
+    if ((page->used.words[word] & bit) != 0) {
+        page->used.words[word] &= ~bit;
+        for (size_t row = 0; row < SIGNATURE_BITS; row++) {
+            page->rows[row].words[word] &= ~bit;
+        }
+    }
+    if (o == NULL) {
+        return true;
+    }
+    struct search_signature sig = search_document_sign(&index->document, o);
+    for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
+        for (uint64_t left = sig.words[i]; left != 0; left &= left - 1) {
+            page->rows[i * 64 + (size_t)__builtin_ctzll(left)].words[word] |= bit;
+        }
+    }
+    page->used.words[word] |= bit;
+    page->newest_serial = serial > page->newest_serial ? serial : page->newest_serial;
+    return true;
+}
+
+/* Indexes the changed slots from *next up to `end`, and advances *next. Returns false if memory
+ * runs out. */
+static bool index_changes(struct search_index *index, struct store *s, uint32_t *next, uint32_t end,
+                          struct work_slice slice)
+{
+    do {
+        uint32_t slot = store_next_changed_slot(s, *next);
+        if (slot == 0 || slot >= end) {
+            *next = end;
+            return true;
+        }
+        if (!index_slot(index, s, slot)) {
+            return false;
+        }
+        store_acknowledge_slot(s, slot);
+        *next = slot + 1;
+    } while (!slice.over(slice.arg));
+    return true;
+}
+
+int search_index_update(struct search_index *index, struct store *s, struct work_slice slice,
+                        bool *done, struct error *e)
+{
+    uint32_t next = 0, end = store_slot_end(s);
+    follow_store(index, s);
+    bool ok = index_changes(index, s, &next, end, slice);
+    *done = next == end;
+    return ok ? 0 : fail_no_memory(e);
+}
+
+/* ---- Searching ---- */
+
+/* Removes from `slots` those whose signatures lack a required bit. Returns false if none is left.
+ */
+static bool require_bits(const struct signature_page *page, const struct search_signature *required,
+                         struct slot_set *slots)
+{
+    for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
+        for (uint64_t left = required->words[i]; left != 0; left &= left - 1) {
+            const struct slot_set *row = &page->rows[i * 64 + (size_t)__builtin_ctzll(left)];
+            uint64_t any = 0;
+            for (size_t w = 0; w < PAGE_SLOTS / 64; w++) {
+                slots->words[w] &= row->words[w];
+                any |= slots->words[w];
+            }
+            if (any == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Removes from `slots` those that cannot match the term. Returns false if none is left. */
+static bool require_term(const struct signature_page *page, const struct search_term *t,
+                         struct slot_set *slots)
+{
+    struct slot_set kept = { 0 };
+    bool any = false;
+    for (int way = 0; way < MATCH_WAYS; way++) {
+        struct slot_set some = *slots;
+        if (t->possible[way] && require_bits(page, &t->required[way], &some)) {
+            any = true;
+            for (size_t w = 0; w < PAGE_SLOTS / 64; w++) {
+                kept.words[w] |= some.words[w];
+            }
+        }
+    }
+    *slots = kept;
+    return any;
+}
+
+/* Returns the serial that an order must exceed to enter the result. */
+static uint64_t serial_to_beat(const struct search_run *run)
+{
+    return run->hits_count == run->limit ? run->hits[run->limit - 1].serial : 0;
+}
+
+/* Inserts a hit in order of serials. If the result is full, it drops the oldest hit. */
+static void add_hit(struct search_run *run, struct search_hit hit)
+{
+    run->hits_count += run->hits_count < run->limit;
+    uint32_t at = run->hits_count - 1;
+    for (; at > 0 && run->hits[at - 1].serial < hit.serial; at--) {
+        run->hits[at] = run->hits[at - 1];
+    }
+    run->hits[at] = hit;
+}
+
+/* Adds the order in a slot to the result if it matches. Returns false if memory runs out. */
+static bool check_candidate(struct search_index *index, const struct store *s,
+                            struct search_run *run, uint32_t slot)
+{
+    uint64_t serial;
+    const struct order *o = store_slot_order(s, slot, &serial);
+    if (serial <= serial_to_beat(run) || serial >= run->before) {
+        return true;
+    }
+    if (!search_document_read(&index->document, s, o)) {
+        return false;
+    }
+    if (search_query_matches(&run->query, &index->document, o)) {
+        add_hit(run, (struct search_hit){ serial, slot });
+    }
+    return true;
+}
+
+/* Searches the rest of the page that ends at run->scan_end, and lowers run->scan_end. High slots
+ * come first, because they usually hold the newest orders. Returns false if memory runs out. */
+static bool scan_page(struct search_index *index, const struct store *s, struct search_run *run,
+                      struct work_slice slice)
+{
+    uint32_t end = run->scan_end, number = (end - 1) / PAGE_SLOTS, first = number * PAGE_SLOTS;
+    const struct signature_page *page = number < index->pages_count ? index->pages[number] : NULL;
+    run->scan_end = first;
+    if (page == NULL || page->newest_serial <= serial_to_beat(run)) {
+        return true;
+    }
+    struct slot_set candidates = page->used;
+    bool any = require_bits(page, &run->query.required, &candidates);
+    for (size_t i = 0; any && i < run->query.terms_count; i++) {
+        any = require_term(page, &run->query.terms[i], &candidates);
+    }
+    for (uint32_t w = PAGE_SLOTS / 64; any && w-- > 0;) {
+        for (uint64_t left = candidates.words[w]; left != 0;) {
+            uint32_t bit = 63 - (uint32_t)__builtin_clzll(left), slot = first + w * 64 + bit;
+            left &= ~((uint64_t)1 << bit);
+            if (slot < end && !check_candidate(index, s, run, slot)) {
+                return false;
+            }
+            if (slot < end && slice.over(slice.arg)) {
+                run->scan_end = slot;
+                return true;
+            }
+        }
+    }
+    return true;
+}
+
+int search_continue(struct search_index *index, struct store *s, struct search_run *run,
+                    struct work_slice slice, bool *done, struct error *e)
+{
+    follow_store(index, s);
+    if (run->generation != index->generation) {
+        run->generation = index->generation;
+        run->hits_count = run->update_next = 0;
+        run->scan_end = run->update_end = store_slot_end(s);
+    }
+    bool ok = index_changes(index, s, &run->update_next, run->update_end, slice);
+    while (ok && run->update_next == run->update_end && run->scan_end > 0) {
+        ok = scan_page(index, s, run, slice);
+        if (slice.over(slice.arg)) {
+            break;
+        }
+    }
+    *done = run->scan_end == 0;
+    return ok ? 0 : fail_no_memory(e);
+}

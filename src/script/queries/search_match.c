@@ -1,0 +1,421 @@
+/* Builds search documents and queries, and compares them. See search_match.h.
+ *
+ * Invariant: if a term matches a document in some way, the document's signature has all the bits
+ * that the term requires for that way. Both sides therefore use the same sign_*() functions. */
+#include "script/queries/search_match.h"
+
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/json_read.h"
+#include "base/text.h"
+#include "script/queries/search_fold.h"
+#include "store/order_fields.h"
+
+#define FIELD_BYTES_MAX   512 /* Only this much of a name or an address is searched. */
+#define INFIX_BYTES_MIN   4   /* A shorter term must be at the start of a word. */
+#define ID_PREFIX_BYTES   6   /* Shorter prefixes of random IDs would match names by chance. */
+#define PHONE_DIGITS_MIN  4
+/* Two numbers that share this many last digits can differ in their country or trunk prefix. */
+#define SUBSCRIBER_DIGITS 7
+#define BITS_PER_LABEL    7
+
+/* ---- Signatures ---- */
+
+/* Sets `count` bits, at most 7, that are derived from a 64-bit hash. */
+static void set_bits(struct search_signature *sig, uint64_t hash, int count)
+{
+    _Static_assert(SIGNATURE_BITS == 1 << 9, "a bit number takes 9 bits of the hash");
+    for (; count > 0; count--, hash <<= 9) {
+        uint64_t bit = hash >> (64 - 9);
+        sig->words[bit / 64] |= (uint64_t)1 << (bit % 64);
+    }
+}
+
+static void sign_sequence(struct search_signature *sig, uint64_t bytes)
+{
+    uint64_t hash = bytes * 0x9e3779b97f4a7c15ull;
+    set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, 2);
+}
+
+/* Signs the first byte of each word, and every three-byte sequence within a word. The space before
+ * a word counts as part of it. */
+static void sign_words(struct search_signature *sig, struct span text)
+{
+    const uint8_t *p = (const uint8_t *)text.data;
+    for (size_t i = 0; i + 1 < text.len; i++) {
+        if (p[i] == '\n' || p[i + 1] <= ' ') {
+            continue;
+        }
+        uint64_t pair = (uint64_t)p[i] << 8 | p[i + 1];
+        if (p[i] == ' ') {
+            sign_sequence(sig, pair);
+        }
+        if (i + 2 < text.len && p[i + 2] > ' ') {
+            sign_sequence(sig, pair << 8 | p[i + 2]);
+        }
+    }
+}
+
+static void sign_label(struct search_signature *sig, struct span label)
+{
+    set_bits(sig, hash64(label.data, label.len), BITS_PER_LABEL);
+}
+
+static void sign_id(struct search_signature *sig, struct span folded)
+{
+    if (folded.len > ID_PREFIX_BYTES) {
+        sign_label(sig, span_make(folded.data + 1, ID_PREFIX_BYTES));
+    }
+}
+
+static void sign_event(struct search_signature *sig, uint32_t event)
+{
+    set_bits(sig, hash_mix(event, 0), BITS_PER_LABEL);
+}
+
+/* Removes the next line from *lines and returns it without its newline. */
+static struct span next_line(struct span *lines)
+{
+    const char *end = memchr(lines->data, '\n', lines->len);
+    struct span line = span_make(lines->data, (size_t)(end - lines->data));
+    *lines = span_make(end + 1, lines->len - line.len - 1);
+    return line;
+}
+
+struct search_signature search_document_sign(const struct search_document *d, const struct order *o)
+{
+    struct search_signature sig = { 0 };
+    sign_words(&sig, buf_span(&d->words));
+    sign_words(&sig, buf_span(&d->phones));
+    sign_id(&sig, buf_span(&d->id));
+    for (struct span lines = buf_span(&d->labels); lines.len > 0;) {
+        struct span label = next_line(&lines);
+        if (label.len > 0) {
+            sign_label(&sig, label);
+        }
+    }
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        sign_event(&sig, o->places[i].event);
+    }
+    return sig;
+}
+
+/* ---- Documents ---- */
+
+static void add_line(struct buf *lines, struct span text)
+{
+    if (text.len > 0) {
+        search_fold(text_beginning(text, FIELD_BYTES_MAX), lines);
+        buf_put_u8(lines, '\n');
+    }
+}
+
+static void add_phone(struct search_document *d, struct span phone)
+{
+    if (phone.len > 0) {
+        search_digits(text_beginning(phone, FIELD_BYTES_MAX), &d->phones);
+        buf_put_u8(&d->phones, '\n');
+    }
+}
+
+/* Adds a seat's label. "Stalls-A13" can also be found as "A13". */
+static void add_seat(struct search_document *d, struct span label)
+{
+    const char *hyphen = label.len > 0 ? memchr(label.data, '-', label.len) : NULL;
+    add_line(&d->labels, label);
+    if (hyphen != NULL) {
+        add_line(&d->labels, span_make(hyphen + 1, label.len - (size_t)(hyphen + 1 - label.data)));
+    }
+}
+
+static void add_place(struct search_document *d, const struct store *s, const struct place *p)
+{
+    const struct event *ev = store_event_number(s, p->event);
+    uint32_t number = p->number & ~PLACE_AREA;
+    if (ev == NULL) {
+        return;
+    }
+    /* An ended order may refer to a place that the event's current chart does not have. */
+    if ((p->number & PLACE_AREA) != 0 && number < chart_areas(ev->chart)) {
+        add_seat(d, chart_area(ev->chart, number).name);
+    } else if ((p->number & PLACE_AREA) == 0 && number < chart_seats(ev->chart)) {
+        struct chart_seat seat;
+        chart_seat(ev->chart, number, &seat);
+        add_seat(d, seat.label);
+        add_line(&d->labels, seat.alias);
+    }
+}
+
+/* Adds the labels that an order has kept of the places at removed events. */
+static void add_removed_places(struct search_document *d, const struct store *s,
+                               const struct order *o)
+{
+    struct span value = store_order_field(s, o, ORDER_REMOVED_PLACES);
+    struct reader runs;
+    if (value.len == 0) {
+        return;
+    }
+    reader_init(&runs, value.data, value.len);
+    while (reader_left(&runs) > 0) {
+        (void)reader_varint(&runs); /* The number of tickets that share the row. */
+        struct span encoded = reader_bytes(&runs);
+        struct order_row row;
+        if (order_row_next(ORDER_REMOVED_PLACES, &encoded, &row)) {
+            add_seat(d, row.text[REMOVED_SEAT]);
+        }
+    }
+}
+
+/* Adds an order's contact details and promotion codes. */
+static void add_fields(struct search_document *d, const struct store *s, const struct order *o)
+{
+    struct order_row row;
+    if (store_order_row(s, o, ORDER_CONTACT, &row)) {
+        add_line(&d->words, row.text[CONTACT_NAME]);
+        add_line(&d->words, row.text[CONTACT_EMAIL]);
+        add_phone(d, row.text[CONTACT_PHONE]);
+    }
+    struct span codes = store_order_field(s, o, ORDER_CODES);
+    while (codes.len > 0 && order_row_next(ORDER_CODES, &codes, &row)) {
+        add_line(&d->labels, row.text[0]);
+    }
+}
+
+/* Adds the members `name`, `email` and `phone` of an order's metadata, where programs usually store
+ * the buyer's details. Returns false if memory runs out. */
+static bool add_metadata(struct search_document *d, struct span metadata)
+{
+    struct json_scan scan;
+    struct span raw;
+    json_scan_init(&scan, metadata);
+    bool valid = json_next(&scan) == JSON_OBJECT;
+    while (valid && json_next(&scan) == JSON_KEY) {
+        bool words = span_is(scan.text, "name") || span_is(scan.text, "email");
+        bool phone = span_is(scan.text, "phone");
+        const char *from = scan.p;
+        enum json_token token = json_next(&scan);
+        if (words && token == JSON_STRING) {
+            add_line(&d->words, scan.text);
+        } else if (phone && token == JSON_STRING) {
+            add_phone(d, scan.text);
+        } else if (phone && token == JSON_INT) {
+            add_phone(d, span_make(from, (size_t)(scan.p - from)));
+        }
+        valid = json_skip(&scan, token, from, &raw);
+    }
+    bool failed = scan.unescaped.failed;
+    json_scan_free(&scan);
+    return !failed;
+}
+
+bool search_document_read(struct search_document *d, const struct store *s, const struct order *o)
+{
+    buf_clear(&d->words);
+    buf_clear(&d->labels);
+    buf_clear(&d->phones);
+    buf_clear(&d->id);
+    buf_put_u8(&d->labels, '\n');
+    search_fold(order_id(o), &d->id);
+    add_line(&d->words, order_customer(o));
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        add_place(d, s, &o->places[i]);
+    }
+    add_removed_places(d, s, o);
+    add_fields(d, s, o);
+    return (o->metadata_len == 0 || add_metadata(d, order_metadata(o))) && !d->words.failed &&
+           !d->labels.failed && !d->phones.failed && !d->id.failed;
+}
+
+void search_document_free(struct search_document *d)
+{
+    buf_free(&d->words);
+    buf_free(&d->labels);
+    buf_free(&d->phones);
+    buf_free(&d->id);
+}
+
+/* ---- Queries ---- */
+
+/* Returns the text that a term looks for in a document's words. It keeps the leading space if the
+ * term must be at the start of a word. */
+static struct span wanted_words(const struct search_term *t)
+{
+    struct span folded = buf_span(&t->folded);
+    return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
+}
+
+/* Returns a phone number without the zeros of a trunk or international prefix. A short run of
+ * digits is not a whole number, and keeps its zeros. */
+static struct span significant_digits(struct span digits)
+{
+    while (digits.len > SUBSCRIBER_DIGITS && digits.data[0] == '0') {
+        digits = span_make(digits.data + 1, digits.len - 1);
+    }
+    return digits;
+}
+
+static struct span last_bytes(struct span text, size_t count)
+{
+    return text.len > count ? span_make(text.data + text.len - count, count) : text;
+}
+
+/* Returns the length of the phone number at the start of `text`, which may contain spaces. Returns
+ * 0 if there is none. */
+static size_t phone_bytes(struct span text)
+{
+    size_t end = 0, digits = 0, digits_at_end = 0;
+    for (size_t i = 0; i <= text.len; i++) {
+        char c = i < text.len ? text.data[i] : ' ';
+        if (c == ' ') {
+            end = i;
+            digits_at_end = digits;
+        } else if (c >= '0' && c <= '9') {
+            digits++;
+        } else if (c == 0 || strchr("+-/.()", c) == NULL) {
+            break;
+        }
+    }
+    return digits_at_end >= PHONE_DIGITS_MIN ? end : 0;
+}
+
+static size_t term_bytes(struct span text)
+{
+    size_t end = 0;
+    while (end < text.len && (uint8_t)text.data[end] > ' ' && text.data[end] != ',') {
+        end++;
+    }
+    return end;
+}
+
+/* Sets the ways in which a term can match, and the bits that each requires. */
+static void sign_term(struct search_term *t)
+{
+    struct span folded = buf_span(&t->folded), digits = significant_digits(buf_span(&t->digits));
+    t->possible[MATCH_WORDS] = t->possible[MATCH_LABEL] = true;
+    t->possible[MATCH_ID] = folded.len > ID_PREFIX_BYTES;
+    t->possible[MATCH_PHONE] = digits.len > 0;
+    sign_words(&t->required[MATCH_WORDS], wanted_words(t));
+    sign_label(&t->required[MATCH_LABEL], folded);
+    sign_id(&t->required[MATCH_ID], folded);
+    sign_words(&t->required[MATCH_PHONE], last_bytes(digits, SUBSCRIBER_DIGITS));
+}
+
+/* Adds a term unless it consists only of punctuation. */
+static int add_term(struct search_query *q, struct span text, bool phone, struct error *e)
+{
+    struct search_term term = { 0 };
+    search_fold(text, &term.folded);
+    if (phone) {
+        search_digits(text, &term.digits);
+    }
+    int code = 0;
+    if (term.folded.failed || term.digits.failed) {
+        code = error_set(e, ERR_NOMEM, "out of memory");
+    } else if (term.folded.len > 0 && q->terms_count == SEARCH_TERMS_MAX) {
+        code = error_set(e, ERR_BADARG, "a search can have at most %d words", SEARCH_TERMS_MAX);
+    } else if (term.folded.len > 0) {
+        sign_term(&term);
+        q->terms[q->terms_count++] = term;
+        return 0;
+    }
+    buf_free(&term.folded);
+    buf_free(&term.digits);
+    return code;
+}
+
+/* Adds the terms of a text whose spaces are all ASCII. */
+static int add_terms(struct search_query *q, struct span text, struct error *e)
+{
+    for (size_t at = 0; at < text.len;) {
+        struct span rest = span_make(text.data + at, text.len - at);
+        size_t phone = phone_bytes(rest), bytes = phone > 0 ? phone : term_bytes(rest);
+        if (add_term(q, span_make(rest.data, bytes), phone > 0, e) != 0) {
+            return e->code;
+        }
+        at += bytes + 1;
+    }
+    return 0;
+}
+
+int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e)
+{
+    char plain[SEARCH_QUERY_BYTES_MAX];
+    if (text.len > sizeof plain) {
+        return error_set(e, ERR_BADARG, "a search text can have at most %d bytes",
+                         SEARCH_QUERY_BYTES_MAX);
+    }
+    if (add_terms(q, span_make(plain, search_plain_separators(text, plain)), e) != 0) {
+        return e->code;
+    }
+    if (q->terms_count == 0) {
+        return error_set(e, ERR_BADARG, "the search text must contain a letter or a digit");
+    }
+    q->event = event;
+    if (event != 0) {
+        sign_event(&q->required, event);
+    }
+    return 0;
+}
+
+void search_query_free(struct search_query *q)
+{
+    for (size_t i = 0; i < q->terms_count; i++) {
+        buf_free(&q->terms[i].folded);
+        buf_free(&q->terms[i].digits);
+    }
+    q->terms_count = 0;
+}
+
+/* ---- Matching ---- */
+
+static bool contains(struct span text, struct span part)
+{
+    return memmem(text.data, text.len, part.data, part.len) != NULL;
+}
+
+static bool has_label(const struct search_document *d, struct span label)
+{
+    for (struct span lines = buf_span(&d->labels); lines.len > 0;) {
+        if (span_eq(next_line(&lines), label)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if a phone number contains the digits, or equals them without their country code. */
+static bool has_phone(const struct search_document *d, struct span digits)
+{
+    for (struct span lines = buf_span(&d->phones); lines.len > 0;) {
+        struct span phone = significant_digits(next_line(&lines));
+        if (contains(phone, digits) ||
+            (phone.len >= SUBSCRIBER_DIGITS && span_eq(phone, last_bytes(digits, phone.len)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool term_matches(const struct search_term *t, const struct search_document *d)
+{
+    struct span folded = buf_span(&t->folded), digits = buf_span(&t->digits);
+    return contains(buf_span(&d->words), wanted_words(t)) || has_label(d, folded) ||
+           (t->possible[MATCH_ID] && d->id.len >= folded.len &&
+            memcmp(d->id.data, folded.data, folded.len) == 0) ||
+           (t->possible[MATCH_PHONE] &&
+            (contains(buf_span(&d->phones), digits) || has_phone(d, significant_digits(digits))));
+}
+
+bool search_query_matches(const struct search_query *q, const struct search_document *d,
+                          const struct order *o)
+{
+    bool matches = q->event == 0;
+    for (uint32_t i = 0; i < o->places_count && !matches; i++) {
+        matches = o->places[i].event == q->event;
+    }
+    for (size_t i = 0; i < q->terms_count && matches; i++) {
+        matches = term_matches(&q->terms[i], d);
+    }
+    return matches;
+}

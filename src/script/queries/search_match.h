@@ -1,0 +1,66 @@
+/* Defines what a search matches, and the signatures that rule out most orders quickly.
+ *
+ * A document is the searchable text of one order. A query is a list of terms, and matches a
+ * document if every term does. A term can match in four ways:
+ *
+ *   - It is part of the name, the email address or the customer ID. A term of fewer than four
+ *     bytes must be at the start of a word.
+ *   - It is a whole seat label or promotion code.
+ *   - It is the start of the order's ID, and has at least six bytes.
+ *   - It is part of the phone number.
+ *
+ * A document's signature is a Bloom filter of its three-byte sequences and its labels. Each way in
+ * which a term can match requires certain bits of the signature. */
+#ifndef USHER_SCRIPT_SEARCH_MATCH_H
+#define USHER_SCRIPT_SEARCH_MATCH_H
+
+#include "base/error.h"
+#include "store/store.h"
+
+#define SEARCH_QUERY_BYTES_MAX 256 /* Enough for the longest valid email address. */
+#define SEARCH_TERMS_MAX       12
+/* A typical order sets about a quarter of these bits. */
+#define SIGNATURE_BITS         512
+
+struct search_signature {
+    uint64_t words[SIGNATURE_BITS / 64];
+};
+
+/* Zero it before first use. It can be reused, and search_document_free() frees it. */
+struct search_document {
+    struct buf words;  /* Folded fields, each followed by a newline. */
+    struct buf labels; /* Folded labels and codes, with a newline before and after each. */
+    struct buf phones; /* The digits of each phone number, followed by a newline. */
+    struct buf id;     /* The folded order ID. */
+};
+
+enum search_way { MATCH_WORDS, MATCH_LABEL, MATCH_ID, MATCH_PHONE, MATCH_WAYS };
+
+struct search_term {
+    struct buf folded, digits;
+    bool possible[MATCH_WAYS];
+    struct search_signature required[MATCH_WAYS];
+};
+
+struct search_query {
+    struct search_term terms[SEARCH_TERMS_MAX];
+    size_t terms_count;
+    uint32_t event; /* Only orders with a place at the event with this number match. 0 for any. */
+    struct search_signature required; /* The bits that `event` requires. */
+};
+
+/* Fills `d` from an order. Returns false if memory runs out. */
+bool search_document_read(struct search_document *d, const struct store *s, const struct order *o);
+void search_document_free(struct search_document *d);
+struct search_signature search_document_sign(const struct search_document *d,
+                                             const struct order *o);
+
+/* Parses a search text into `q`, which must be zeroed. Returns 0, ERR_BADARG or ERR_NOMEM. The
+ * error never quotes the text. Call search_query_free() in every case. */
+int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e);
+void search_query_free(struct search_query *q);
+/* Returns whether the query matches the order `o`, whose document is `d`. */
+bool search_query_matches(const struct search_query *q, const struct search_document *d,
+                          const struct order *o);
+
+#endif
