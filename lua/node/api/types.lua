@@ -5,12 +5,9 @@
 --- Clients are generated from these names and fields, so none may be removed or renamed.
 require "node.api.types.common"
 require "node.api.types.orders"
-<<<<<<< HEAD
 require "node.api.types.tickets"
 require "node.api.types.codes"
-=======
 require "node.api.types.reports"
->>>>>>> d30883b4 (script: add search, takings and sales)
 require "node.api.types.events"
 require "node.api.types.policies"
 require "node.api.types.cluster"
