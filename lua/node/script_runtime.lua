@@ -327,6 +327,11 @@ function M.every(duration, f, options)
     return (host.every(ms, f, options, at, zone))
 end
 
+--- Registers the handler for the durable jobs with this name.
+---@param name string
+---@param f fun(job: RunningJob)
+function M.on_job(name, f) return (host.on_job(name, f)) end
+
 --- Adds a check to `doctor`.
 ---@param name string
 ---@param f fun(): "ok"|"warn"|"error", string?, string? status, text, advice
@@ -442,6 +447,21 @@ function M.handler(f)
         if not ok then host.failed((error_message(what))) end
     end
 end
+
+--- Runs one attempt of a job that is given as JSON, and reports any outcome other than success to job_handlers.c.
+function M.run_job(f, text)
+    local job = json.decode(text)
+    local outcome = require "engine.job_attempt"(f,
+        { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
+    if outcome.error then
+        host.emit(outcome.last and "gave up" or "failed", outcome.error, "")
+    elseif outcome.repeat_ms then
+        host.emit("repeats", tostring(outcome.repeat_ms), "")
+    end
+end
+
+--- Loads any built-in module. Built-in commands get it as `node.require`.
+M.require_builtin = require
 
 local CHECK_STATES = { ok = true, warn = true, error = true }
 

@@ -60,6 +60,30 @@ function usher.each(name, arguments) end
 ---@param options? HandlerOptions The nodes on which the handler runs.
 function on(name, f, options) end
 
+--- Registers the handler for the [durable jobs](../guides/jobs.md) that the policy or a script enqueues with this name.
+--- The leader calls it at least once for each job, for up to 8 jobs at a time. If it raises an error, returns
+--- `nil, message` or runs for 60 seconds, the job is attempted again later.
+---@param name string The job's name, as passed to `tx:enqueue`.
+---@param f fun(job: RunningJob) The handler.
+function on_job(name, f) end
+
+--- The job that a handler receives.
+---@class RunningJob
+---@field id string The job's ID, which is the same in every attempt. Use it as an idempotency key.
+---@field name string The job's name.
+---@field queue string The job's owner and name, such as `policy/remind`.
+---@field data any The data that was enqueued.
+---@field attempt integer The number of recorded failures plus 1.
+local RunningJob = {}
+
+--- Makes the job dead when the handler returns, because another attempt would fail too.
+---@param reason? string The error that `jobs` shows.
+function RunningJob:give_up(reason) end
+
+--- Replaces the job with a later one when the handler succeeds. The new job has the same data and key, and a new ID.
+---@param delay integer|string Milliseconds, or a duration such as `"30s"`.
+function RunningJob:repeat_after(delay) end
+
 --- Calls a function periodically. If the previous call is still running, the next one is skipped.
 ---@param duration number|string The period, from 10 ms to 7 days, in seconds or as a duration such as `"30s"`. For a
 --- time of day, use `"24h at 03:00"` (UTC) or `"24h at 03:00 Europe/Berlin"`.

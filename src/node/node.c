@@ -383,6 +383,14 @@ static int start_listener(struct node *n, struct error *e)
     return listener_start(&lo, &n->listener, e);
 }
 
+/* Appends the metrics of webhooks and jobs. */
+static void write_delivery_metrics(void *arg, struct buf *out)
+{
+    const struct node *n = arg;
+    outgoing_metrics(n->outgoing, out);
+    scripts_metrics(n->scripts, out);
+}
+
 static int start_outgoing(struct node *n, struct error *e)
 {
     const struct outgoing_options oo = {
@@ -396,7 +404,7 @@ static int start_outgoing(struct node *n, struct error *e)
     };
     int code = outgoing_new(&oo, &n->outgoing, e);
     if (code == 0 && n->metrics != NULL) {
-        metrics_add(n->metrics, outgoing_metrics, n->outgoing);
+        metrics_add(n->metrics, write_delivery_metrics, n);
     }
     return code;
 }

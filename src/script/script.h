@@ -34,6 +34,8 @@ bool script_is_shipped(const char *path);
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e);
 void scripts_free(struct scripts *s);             /* No background job of its env may be running. */
 uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, hooks and timers. */
+/* Appends the metrics of jobs, in the Prometheus text format. */
+void scripts_metrics(const struct scripts *s, struct buf *out);
 /* Connects the scripts to the service and the cluster. Call it before any task runs. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */

@@ -1,6 +1,7 @@
 --- The command `doctor`, which checks the whole cluster from this node and gives advice. Scripts can add their own
 --- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
+local delivery_checks = node.require "node.delivery_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 
@@ -286,21 +287,6 @@ local function check_scripts()
     return row("scripts", "ok", "no script has failed on this node")
 end
 
---- Adds a warning for each webhook that is failing or has stopped.
-local function check_webhooks(rows)
-    for _, webhook in ipairs(node.webhooks()) do
-        local known = webhook.here or webhook.noted or {}
-        if known.state == "failing" then
-            rows[#rows + 1] = row("webhooks", "warn", ("%s is not accepting messages, %d waiting: %s"):format(
-                webhook.webhook, known.waiting, known.last),
-                "`webhooks --test " .. webhook.webhook .. "` shows its response")
-        elseif known.state == "ended" then
-            rows[#rows + 1] = row("webhooks", "warn", webhook.webhook .. " was stopped by its receiver (410)",
-                "`webhooks --retry " .. webhook.webhook .. "`, or remove it from the profile")
-        end
-    end
-end
-
 local BACKUP_DAYS, DAY_MS = 7, 86400000
 
 --- Checks the age of the last backup. A node only knows about the backups taken from it since it started.
@@ -337,8 +323,8 @@ return {
         summary = "Check the cluster for problems and suggest fixes",
         example = "doctor",
         description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
-            profiles, tzdata, the policy, scripts, webhooks and the age of the last backup. Scripts can add their own
-            checks with `check(name, fn)`.
+            profiles, tzdata, the policy, scripts, webhooks, jobs and the age of the last backup. Scripts can add their
+            own checks with `check(name, fn)`.
 
             `usher doctor` exits with status 1 if a check reports an error, and with 0 if there are only warnings.]],
         run = function()
@@ -363,7 +349,7 @@ return {
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts()
-            check_webhooks(rows)
+            delivery_checks.add(node, rows)
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_clients(status)
             for _, check in ipairs(node.checks()) do

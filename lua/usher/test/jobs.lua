@@ -17,14 +17,14 @@ end
 
 --- Appends the jobs of one queue that are in `state` to `list`, with their data.
 local function add_jobs(self, list, queue, state)
-    local line = { "jobs", "list", queue, "--state", state }
+    local line = { "usher:jobs", "list", queue, "--state", state }
     repeat
         local after
         for _, row in ipairs(run(self, line)) do
             if row.more then
                 after = row.next:match "%S+$"
             else
-                list[#list + 1] = run(self, { "jobs", "show", row.id })
+                list[#list + 1] = run(self, { "usher:jobs", "show", row.id })
             end
         end
         line[6], line[7] = "--after", after
@@ -36,7 +36,7 @@ end
 ---@return table[] jobs Each has `id`, `queue`, `name`, `data`, `state`, `attempt` and the other fields of `jobs show`.
 function House:jobs(filter)
     local due, all, list = filter and filter.due, {}, {}
-    for _, queue in ipairs(run(self, { "jobs" })) do
+    for _, queue in ipairs(run(self, { "usher:jobs" })) do
         for _, state in ipairs { "waiting", "failing", "dead" } do
             if not (due and queue.state == "paused") then add_jobs(self, all, queue.queue, state) end
         end
@@ -54,7 +54,7 @@ end
 ---@param outcome? { error: string, last: boolean, repeat_ms: integer } The default is success.
 function House:finish_job(job, outcome)
     outcome = outcome or {}
-    run(self, { "finish-jobs", json.encode { { queue = job.queue, id = job.id, attempt = job.attempt,
+    run(self, { "usher:finish-jobs", json.encode { { queue = job.queue, id = job.id, attempt = job.attempt,
         error = outcome.error, last = outcome.last, repeat_ms = outcome.repeat_ms } } })
 end
 

@@ -141,7 +141,7 @@ int render_width(const struct render *r)
 
 /* ---- Printing ---- */
 
-struct job {
+struct render_job {
     const struct render *r;
     struct span kind, json, columns; /* `kind` is empty for a complete response. */
 };
@@ -176,10 +176,11 @@ static void push_context(lua_State *L, const struct render *r)
     lua_setfield(L, -2, "command");
 }
 
-/* Formats a struct job under lua_pcall(). Returns the text and an optional note for stderr. */
+/* Formats a struct render_job under lua_pcall(). Returns the text and an optional note for stderr.
+ */
 static int render_protected(lua_State *L)
 {
-    const struct job *job = lua_touserdata(L, 1);
+    const struct render_job *job = lua_touserdata(L, 1);
     bool frame = job->kind.len > 0;
     lua_getfield(L, LUA_REGISTRYINDEX, frame ? "console.live_output" : "console.render");
     lua_getfield(L, -1, frame ? "frame" : "render");
@@ -205,7 +206,7 @@ static void end_progress(struct render *r)
 }
 
 /* Formats a response or frame in Lua and prints it, followed by `end`. */
-static void print_job(struct render *r, const struct job *job, const char *end)
+static void print_job(struct render *r, const struct render_job *job, const char *end)
 {
     lua_pushcfunction(r->L, render_protected);
     lua_pushlightuserdata(r->L, (void *)(uintptr_t)job);
@@ -242,7 +243,7 @@ void render_command(struct render *r, struct span line)
 
 void render_print(struct render *r, struct span json, struct span columns)
 {
-    struct job job = { .r = r, .json = json, .columns = columns };
+    struct render_job job = { .r = r, .json = json, .columns = columns };
     if (columns.len == 0 && r->columns.len > 0) {
         job.columns = buf_span(&r->columns);
     }
@@ -293,7 +294,7 @@ void render_frame(struct render *r, struct span kind, struct span text, struct s
         buf_clear(&r->columns);
         buf_put(&r->columns, text.data, text.len);
     } else if (span_is(kind, "live") || span_is(kind, "change") || span_is(kind, "row")) {
-        struct job job = { r, kind, text, columns };
+        struct render_job job = { r, kind, text, columns };
         job.columns = buf_span(&r->columns);
         print_job(r, &job, "");
     } else if (span_is(kind, "out")) {

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -125,17 +126,12 @@ static void fill_window(struct webhook *w)
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
-/* Returns the backoff: 1 s, 2 s, 4 s, up to 10 minutes, with 25 % jitter to spread out retries. */
-static uint64_t backoff_ms(const struct webhook *w, unsigned tries)
+/* Returns the delay after this many consecutive failures. */
+static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
 {
-    uint64_t ms = WEBHOOK_PAUSE_MIN_MS;
     uint32_t random;
-    for (unsigned i = 1; i < tries && ms < WEBHOOK_PAUSE_MAX_MS; i++) {
-        ms *= 2;
-    }
-    ms = ms < WEBHOOK_PAUSE_MAX_MS ? ms : WEBHOOK_PAUSE_MAX_MS;
     w->o.env->ops->random(w->o.env, &random, sizeof random);
-    return ms * 3 / 4 + random % (ms / 2 + 1);
+    return backoff_ms(failures, random);
 }
 
 static void record_success(struct webhook *w)
@@ -152,10 +148,10 @@ static void record_success(struct webhook *w)
 
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
-    uint64_t now = now_of(w), pause = backoff_ms(w, ++p->tries);
+    uint64_t now = now_of(w), pause = retry_delay_ms(w, ++p->tries);
     p->due_ms = now + (pause > requested_ms ? pause : requested_ms);
     w->failed++;
-    pause = ++w->fails >= FAILS_MAX ? backoff_ms(w, w->fails - FAILS_MAX + 1) : 0;
+    pause = ++w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* A parallel request may have received a longer Retry-After. */
     w->pause_ms = until > w->pause_ms ? until : w->pause_ms;
@@ -190,8 +186,7 @@ static void on_reply(void *arg, const struct http_reply *r)
         return;
     } else {
         record_failure(w, p,
-                       r->retry_after_ms < WEBHOOK_PAUSE_MAX_MS ? r->retry_after_ms
-                                                                : WEBHOOK_PAUSE_MAX_MS);
+                       r->retry_after_ms < BACKOFF_MAX_MS ? r->retry_after_ms : BACKOFF_MAX_MS);
     }
     resume_sending(w);
 }

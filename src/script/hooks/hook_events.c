@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "script/hooks/hooks_impl.h"
+#include "script/jobs/job_runner.h"
 #include "script/output_files.h"
 
 #define CURSOR_FILE  "hooks"
@@ -20,7 +21,8 @@
 #define CURSOR_TICKS 5
 
 struct hook_state {
-    struct script_tap tap; /* Callbacks of a program that embeds the node, or all zero. */
+    struct script_tap tap;   /* Callbacks of a program that embeds the node, or all zero. */
+    struct job_runner *jobs; /* NULL before scripts_begin() and after scripts_halt(). */
     uint64_t reported_term;
     bool reported_self;
     /* This node is the leader, but delays the `leader` hook until it has applied the entries of
@@ -137,6 +139,9 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     bool replayed = index <= x->cursor;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
     x->seen = index > x->seen ? index : x->seen;
+    if (x->jobs != NULL) {
+        job_runner_committed(x->jobs);
+    }
     if (x->leader_hook_pending &&
         term == x->reported_term) { /* The first entry of its term has committed. */
         announce_leader(s);
@@ -220,6 +225,9 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
     struct hook_state *x = s->hooks;
     bool self = role == ROLE_LEADER;
     s->role = role;
+    if (x->jobs != NULL) {
+        job_runner_role(x->jobs, role);
+    }
     x->leader_hook_pending = x->leader_hook_pending && self;
     if (leader[0] == 0 || (term == x->reported_term && self == x->reported_self &&
                            strcmp(leader, x->reported_leader) == 0)) {
@@ -304,6 +312,8 @@ void scripts_begin(struct scripts *s)
         /* On the first run, skip the commits that predate the scripts. */
         s->hooks->cursor = st.last;
     }
+    s->hooks->jobs = job_handlers_start(s);
+    job_runner_role(s->hooks->jobs, s->role);
     s->hooks->cursor_saved = s->hooks->cursor;
     s->hooks->seen = s->hooks->cursor;
     s->env->ops->timer_start(s->tick, SCRIPTS_TICK_MS);
@@ -365,10 +375,19 @@ void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     save_cursor(s);
     s->env->ops->timer_stop(s->tick);
+    job_runner_free(s->hooks->jobs);
+    s->hooks->jobs = NULL;
     s->halting = true;
     s->halted = cb;
     s->halted_arg = arg;
     tasks_kill_all(s);
+}
+
+void scripts_metrics(const struct scripts *s, struct buf *out)
+{
+    if (s->hooks->jobs != NULL) {
+        job_runner_metrics(s->hooks->jobs, out);
+    }
 }
 
 void hooks_tick(struct scripts *s)

@@ -182,8 +182,7 @@ int host_failed(lua_State *L)
     return 0;
 }
 
-/* Writes a handler's output to the node's log. */
-static void handler_output(void *arg, const char *kind, struct span text, struct span columns)
+void handler_log_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     const struct handler *h = arg;
     (void)kind, (void)columns;
@@ -210,7 +209,7 @@ static void handler_done(void *arg, int status, const struct error *e, struct sp
     }
 }
 
-static const struct task_events handler_events = { handler_output, handler_done };
+static const struct task_events handler_events = { handler_log_output, handler_done };
 
 /* ---- Registration --------------------------------------------------------------------------- */
 
@@ -239,7 +238,7 @@ static bool leader_option(lua_State *L, int index)
     return leader;
 }
 
-static void require_loading(lua_State *L, const char *what)
+void handler_require_loading(lua_State *L, const char *what)
 {
     if (script_vm(L)->kind == VM_SESSION) {
         luaL_error(L,
@@ -252,7 +251,7 @@ static void require_loading(lua_State *L, const char *what)
     }
 }
 
-static struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
+struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
 {
     struct vm *vm = script_vm(L);
     luaL_where(L, 2); /* Level 2 is the script; level 1 is the runtime's wrapper. */
@@ -303,7 +302,7 @@ int host_on(lua_State *L)
         return 1;
     }
     luaL_checktype(L, 2, LUA_TFUNCTION);
-    require_loading(L, "on()");
+    handler_require_loading(L, "on()");
     (void)handler_new(L, name, leader_option(L, 3));
     return 0;
 }
@@ -315,7 +314,7 @@ int host_every(lua_State *L)
     lua_Integer ms = luaL_checkinteger(L, 1);
     luaL_argcheck(L, ms >= 10 && ms <= 7 * 86400000LL, 1, "the period must be 10 ms to 7 days");
     luaL_checktype(L, 2, LUA_TFUNCTION);
-    require_loading(L, "every()");
+    handler_require_loading(L, "every()");
     lua_Integer at = luaL_optinteger(L, 4, -1);
     luaL_argcheck(L, at < ms, 4, "the time of day must be within the period");
     const char *zone = luaL_optstring(L, 5, "UTC");
@@ -353,6 +352,9 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
         for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
             lua_pushinteger(L, (lua_Integer)numbers[i].number);
             lua_setfield(L, -2, numbers[i].key);
+        }
+        if (h->job[0] != 0) {
+            script_set_string(L, "job", h->job);
         }
         if (h->last_error[0] != 0) {
             lua_pushstring(L, h->last_error);

@@ -8,7 +8,7 @@
 #include "base/time_zone.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
-#include "store/store.h"
+#include "store/jobs.h"
 
 struct hook_payload {
     unsigned refs;
@@ -26,9 +26,10 @@ struct hook_item {
 struct handler {
     struct handler *next;
     struct vm *vm;
-    char name[16];   /* The hook's name, or "every" for a timer. */
-    char where[160]; /* The FILE:LINE that registered the handler. */
-    int fn;          /* Registry reference to the Lua function. */
+    char name[16];                    /* The hook's name, "every" for a timer, or "job". */
+    char job[JOB_NAME_BYTES_MAX + 1]; /* The name of the jobs that it handles, or "". */
+    char where[160];                  /* The FILE:LINE that registered the handler. */
+    int fn;                           /* Registry reference to the Lua function. */
     bool leader_only;
     uint64_t period_ms; /* The timer's period, or 0 for a hook. */
     int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */
@@ -47,6 +48,15 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index);
 void hook_payload_unref(struct hook_payload *p);
 void handler_enqueue(struct handler *h, struct hook_payload *p);
 bool handler_idle(const struct handler *h);
+/* Adds the function in argument 2 to the VM's handlers. MAY_RAISE */
+struct handler *handler_new(lua_State *L, const char *name, bool leader_only);
+/* Raises an error that names the function `what` unless a script's top level is running. */
+void handler_require_loading(lua_State *L, const char *what);
+/* Writes a handler's output to the node's log. `arg` is the struct handler. */
+void handler_log_output(void *arg, const char *kind, struct span text, struct span columns);
+
+/* Creates the runner that passes due jobs to the handlers of on_job(). */
+struct job_runner *job_handlers_start(struct scripts *s);
 
 /* Appends the payload of on("commit") to `out` as one JSON object, or nothing if the entry cannot
  * be decoded. Call it only from cluster_events.committed, with a non-empty entry. */

@@ -369,12 +369,25 @@ static int host_guard(lua_State *L)
 int script_push_host(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        { "call", host_call },       { "ask", host_ask },       { "emit", host_emit },
-        { "listens", host_listens }, { "sleep", host_sleep },   { "exit", host_exit },
-        { "now", host_now },         { "log", host_log },       { "define", host_define },
-        { "on", host_on },           { "every", host_every },   { "next", host_next },
-        { "guard", host_guard },     { "failed", host_failed }, { "append", host_append },
-        { "check", host_check },     { "http", host_http },     { NULL, NULL },
+        { "call", host_call },
+        { "ask", host_ask },
+        { "emit", host_emit },
+        { "listens", host_listens },
+        { "sleep", host_sleep },
+        { "exit", host_exit },
+        { "now", host_now },
+        { "log", host_log },
+        { "define", host_define },
+        { "on", host_on },
+        { "every", host_every },
+        { "next", host_next },
+        { "guard", host_guard },
+        { "failed", host_failed },
+        { "append", host_append },
+        { "on_job", host_on_job },
+        { "check", host_check },
+        { "http", host_http },
+        { NULL, NULL },
     };
     luaL_newlib(L, functions);
     return 1;

@@ -8,6 +8,7 @@
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
+#include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
@@ -267,6 +268,7 @@ int script_push_node(lua_State *L)
         { "policy", node_policy },
         { "rehearse", node_rehearse },
         { "webhooks", node_webhooks },
+        { "jobs", node_jobs },
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
         { "search", node_search },
@@ -295,6 +297,8 @@ int script_push_node(lua_State *L)
     lua_pop(L, 1);
     script_add_node_member(L);
     feed_open_lib(L);
+    push_runtime(L, "require_builtin");
+    lua_setfield(L, -2, "require");
     log_open_lib(L);
     return 1;
 }

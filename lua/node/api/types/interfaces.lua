@@ -32,6 +32,7 @@ object("Script", "A node script. Only `script`, `state`, `hooks` and `last_error
 
 object("Hook", "A hook or timer of a node script.", {
     { "hook", "string", "The name of the hook, or the timer." },
+    { "job?", "string", "If `hook` is `job`, the name of the jobs that it handles." },
     { "at", "string", "The file and line that registered it." },
     { "where", "'leader'|'each'", "Whether it runs only on the leader or on each node." },
     { "calls", "integer", "The number of calls." },

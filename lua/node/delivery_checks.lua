@@ -1,0 +1,84 @@
+--- The checks of `doctor` for work that the leader delivers at least once: webhook messages and durable jobs.
+-- luacheck: read globals now
+local M = {}
+
+--- The share of an owner's limits from which its queues are reported.
+local NEARLY_FULL = 0.8
+
+--- Returns the row for a queue that is stuck. Webhooks and jobs are reported in the same form.
+local function stuck(check, queue, problem, waiting, last_error, advice)
+    local text = ("%s %s, %d waiting%s"):format(queue, problem, waiting, last_error and ": " .. last_error or "")
+    return { check = check, status = "warn", text = text, advice = advice }
+end
+
+--- Returns the row for a webhook that is failing or has stopped, or nil.
+local function webhook_problem(webhook)
+    local name, known = webhook.webhook, webhook.here or webhook.noted or {}
+    if known.state == "failing" then
+        return stuck("webhooks", name, "is not accepting messages", known.waiting, known.last,
+            ("`webhooks --test %s` shows its response"):format(name))
+    elseif known.state == "ended" then
+        return stuck("webhooks", name, "was stopped by its receiver (410)", known.waiting or 0, nil,
+            ("`webhooks --retry %s`, or remove it from the profile"):format(name))
+    end
+end
+
+--- Returns the row for a job queue that needs attention, or nil.
+local function queue_problem(queue)
+    local name, owner, waiting = queue.queue, queue.queue:match "^[^/]*", queue.waiting + queue.failing
+    local function row(problem, advice) return stuck("jobs", name, problem, waiting, queue.error, advice) end
+    if waiting > 0 and queue.state == "paused" then
+        return row("is paused", "`jobs resume` continues all queues")
+    elseif waiting > 0 and not queue.handled then
+        return row("has no handler on this node", (owner == "policy" and "add a node script that calls on_job()"
+            or ("check `plugin list`, and enable or upgrade %s"):format(owner))
+            .. ", or run `jobs drop " .. name .. "`")
+    elseif queue.dead > 0 then
+        return row(("has %d dead jobs"):format(queue.dead),
+            ("see `jobs list %s --state dead`, then use `jobs retry` or `jobs drop`"):format(name))
+    elseif queue.failing > 0 then
+        return row(("has %d failing jobs"):format(queue.failing),
+            ("see `jobs list %s --state failing`; `jobs retry %s` skips the backoff"):format(name, name))
+    elseif queue.state == "late" then
+        return row(("is %d minutes late"):format((now() - queue.due_at) // 60000),
+            "run `ps` and `doctor` on the leader: its handler is slow or missing")
+    end
+end
+
+--- Appends a row for each owner whose jobs are near a limit. At the limit, transactions that enqueue are rejected.
+local function add_full_owners(rows, queues, limits)
+    local owners, usage = {}, {}
+    for _, queue in ipairs(queues) do
+        local owner = queue.queue:match "^[^/]*"
+        if not usage[owner] then owners[#owners + 1], usage[owner] = owner, { jobs = 0, bytes = 0 } end
+        usage[owner].jobs = usage[owner].jobs + queue.waiting + queue.failing + queue.dead
+        usage[owner].bytes = usage[owner].bytes + queue.bytes
+    end
+    for _, owner in ipairs(owners) do
+        local share = math.max(usage[owner].jobs / limits.jobs, usage[owner].bytes / limits.bytes)
+        if share >= NEARLY_FULL then
+            rows[#rows + 1] = { check = "jobs", status = share > 0.99 and "error" or "warn",
+                text = ("the job queue of %s is %.0f%% full; when it is full, requests that add a job are rejected")
+                    :format(owner, share * 100),
+                advice = ("`jobs list %s` shows its queues, and `jobs drop` deletes jobs"):format(owner) }
+        end
+    end
+end
+
+--- Appends a row for each webhook and job queue that is stuck, or one row if there are jobs and none is stuck.
+---@param node table The functions that C provides to built-in commands.
+---@param rows table[] The rows of `doctor`.
+function M.add(node, rows)
+    for _, webhook in ipairs(node.webhooks()) do rows[#rows + 1] = webhook_problem(webhook) end
+    local before, waiting, queues, limits = #rows, 0, node.jobs()
+    for _, queue in ipairs(queues) do
+        rows[#rows + 1] = queue_problem(queue)
+        waiting = waiting + queue.waiting
+    end
+    add_full_owners(rows, queues, limits)
+    if #rows == before and waiting > 0 then
+        rows[#rows + 1] = { check = "jobs", status = "ok", text = ("%d waiting"):format(waiting), advice = "" }
+    end
+end
+
+return M

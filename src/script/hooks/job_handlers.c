@@ -1,0 +1,191 @@
+/* Runs jobs with the handlers that scripts and plugins register with on_job(name, fn). It is the
+ * executor of the job runner (script/jobs/job_runner.h).
+ *
+ * Each attempt is a task in the handler's VM. A queue whose handler is not loaded on this node, for
+ * example because its plugin is disabled, is left waiting. */
+#define LOG_MODULE "jobs"
+#include <stdio.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "sandbox/lua_json.h"
+#include "script/hooks/hooks_impl.h"
+#include "script/jobs/job_runner.h"
+
+/* The task of one attempt. */
+struct job_task {
+    struct task *task;
+    struct handler *handler;
+    struct job_attempt *attempt;
+    struct job_outcome outcome;
+    char error[JOB_ERROR_BYTES_MAX * 4]; /* It is truncated only after secrets are removed. */
+};
+
+static struct span owner_of(const struct vm *vm)
+{
+    return span_of(vm->kind == VM_PLUGIN ? vm->name : JOB_OWNER_POLICY);
+}
+
+static struct handler *handler_in(const struct vm *vm, struct span name)
+{
+    struct handler *h = vm->handlers;
+    while (h != NULL && !span_is(name, h->job)) {
+        h = h->next;
+    }
+    return h;
+}
+
+static void *find_handler(void *arg, const struct job_queue *q)
+{
+    const struct scripts *s = arg;
+    struct handler *found = NULL;
+    for (const struct vm *vm = s->vms; vm != NULL && found == NULL; vm = vm->next) {
+        if (!vm->retired && !vm->loading && span_eq(q->owner, owner_of(vm))) {
+            found = handler_in(vm, q->name);
+        }
+    }
+    return found;
+}
+
+/* Implements on_job(name, fn), which registers the handler for the jobs with this name. */
+int host_on_job(lua_State *L)
+{
+    const struct vm *own = script_vm(L);
+    struct span name;
+    name.data = luaL_checklstring(L, 1, &name.len);
+    luaL_argcheck(L, job_name_valid(name), 1, "use 1 to 64 letters, digits, '_', '-' or '.'");
+    luaL_checktype(L, 2, LUA_TFUNCTION);
+    handler_require_loading(L, "on_job()");
+    for (const struct vm *vm = own->scripts->vms; vm != NULL; vm = vm->next) {
+        /* During a reload, the other scripts are those that are being loaded with this one. */
+        bool rival = vm == own || (own->kind == VM_SCRIPT && vm->kind == VM_SCRIPT &&
+                                   !vm->retired && vm->loading == (own->scripts->reload != NULL));
+        const struct handler *other = rival ? handler_in(vm, name) : NULL;
+        if (other != NULL) {
+            return luaL_error(L, "the job '%s' already has a handler at %s", name.data,
+                              other->where);
+        }
+    }
+    struct handler *h = handler_new(L, "job", true);
+    memcpy(h->job, name.data, name.len);
+    return 0;
+}
+
+/* Stores a failure's message without the plugin's secrets. */
+static void set_error(struct job_task *j, struct span message)
+{
+    message = text_beginning(message, sizeof j->error);
+    memcpy(j->error, message.data, message.len);
+    vm_redact(j->handler->vm, j->error, message.len);
+    j->outcome.error = span_make(j->error, message.len);
+}
+
+/* Receives the outcome from the runtime's run_job(), and logs anything that the handler prints. */
+static void on_output(void *arg, const char *kind, struct span text, struct span columns)
+{
+    struct job_task *j = arg;
+    int64_t repeat_ms = 0;
+    if (strcmp(kind, "failed") == 0 || strcmp(kind, "gave up") == 0) {
+        j->outcome.result = strcmp(kind, "failed") == 0 ? JOB_FAILED : JOB_GAVE_UP;
+        set_error(j, text);
+    } else if (strcmp(kind, "repeats") == 0 && text_int64(text, &repeat_ms)) {
+        j->outcome.result = JOB_REPEATS;
+        j->outcome.repeat_ms = (uint64_t)repeat_ms;
+    } else {
+        handler_log_output(j->handler, kind, text, columns);
+    }
+}
+
+static void on_done(void *arg, int status, const struct error *e, struct span traceback)
+{
+    struct job_task *j = arg;
+    struct handler *h = j->handler;
+    (void)traceback;
+    if (status != 0 && e != NULL && e->code == ERR_CANCELED && (h->vm->retired || h->vm->loading)) {
+        j->outcome.result = JOB_INTERRUPTED; /* The script was reloaded or the plugin replaced. */
+    } else if (status != 0) {
+        j->outcome.result = JOB_FAILED;
+        set_error(j, span_of(e != NULL ? e->message : "the handler called exit() with an error"));
+    }
+    h->calls++;
+    if (j->outcome.result == JOB_FAILED || j->outcome.result == JOB_GAVE_UP) {
+        h->errors++;
+        (void)snprintf(h->last_error, sizeof h->last_error, "%.*s",
+                       SPAN_ARG(text_beginning(j->outcome.error, sizeof h->last_error - 1)));
+    }
+    job_attempt_finish(j->attempt, &j->outcome);
+    mem_free(j);
+}
+
+static void *start_job(void *arg, void *handler, const struct job *job, struct job_attempt *attempt)
+{
+    static const struct task_events events = { on_output, on_done };
+    struct handler *h = handler;
+    struct job_task *j = mem_zalloc(sizeof *j);
+    struct buf json = BUF_INIT;
+    char name[64];
+    (void)arg;
+    (void)snprintf(name, sizeof name, "job %.*s/%.*s", SPAN_ARG(job->owner), SPAN_ARG(job->name));
+    job_put_json(job, true, &json);
+    if (j != NULL && !json.failed) {
+        j->handler = h;
+        j->attempt = attempt;
+        j->task =
+            task_call(h->vm, name, "run_job", h->fn, buf_span(&json), h->vm->user, &events, j);
+    }
+    buf_free(&json);
+    if (j == NULL || j->task == NULL) {
+        mem_free(j);
+        return NULL;
+    }
+    j->task->budget = SCRIPT_HOOK_INSTRUCTIONS;
+    return j;
+}
+
+static void cancel_job(void *arg, void *handle)
+{
+    struct job_task *j = handle;
+    (void)arg;
+    j->task->on = NULL;
+    task_kill(j->task, "the job was stopped");
+    mem_free(j);
+}
+
+struct job_runner *job_handlers_start(struct scripts *s)
+{
+    static const struct job_executor executor = { find_handler, start_job, cancel_job };
+    const struct job_runner_options o = { .env = s->env,
+                                          .cluster = s->cluster,
+                                          .sink = s->sink,
+                                          .executor = &executor,
+                                          .arg = s,
+                                          .timeout_ms = JOB_TIMEOUT_MS };
+    return job_runner_new(&o);
+}
+
+/* Implements node.jobs(), which lists the queues as this node has stored them, even without a
+ * leader. Each has `handled`, which tells whether this node could run its jobs. */
+int node_jobs(lua_State *L)
+{
+    struct vm *vm = script_vm(L);
+    struct scripts *s = vm->scripts;
+    buf_clear(&vm->scratch);
+    jobs_put_queues_json(cluster_store(script_cluster(L)), s->env->ops->wall_ms(s->env),
+                         &vm->scratch);
+    lua_json_decode(L, buf_span(&vm->scratch));
+    for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
+        (void)lua_getfield(L, -1, "queue");
+        const char *queue = lua_tostring(L, -1), *slash = strchr(queue, '/');
+        const struct job_queue q = { .owner = span_make(queue, (size_t)(slash - queue)),
+                                     .name = span_of(slash + 1) };
+        lua_pushboolean(L, find_handler(s, &q) != NULL);
+        lua_setfield(L, -3, "handled");
+        lua_pop(L, 2);
+    }
+    lua_pop(L, 1);
+    lua_createtable(L, 0, 2);
+    script_set_integer(L, "jobs", JOBS_PER_OWNER_MAX);
+    script_set_integer(L, "bytes", JOBS_BYTES_PER_OWNER_MAX);
+    return 2;
+}

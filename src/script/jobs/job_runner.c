@@ -1,0 +1,470 @@
+/* Schedules the leader's jobs (job_runner.h).
+ *
+ * The store holds the whole schedule. The runner remembers only the attempts whose outcome has not
+ * committed, so a new leader needs no recovery: it starts whatever is due. Each pass looks at the
+ * head of every queue, and starts one job per queue in turn until a concurrency limit is reached.
+ * Passes are at least a millisecond apart, which leaves the event loop to the bookings.
+ *
+ * Outcomes are sent in batches with the command `finish-jobs`, one request at a time. That command
+ * ignores an outcome that it has already recorded, so a failed request is simply sent again. */
+#define LOG_MODULE "jobs"
+#include "script/jobs/job_runner.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "base/limits.h"
+#include "base/list.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+#define SOON_MS  1    /* The delay of the pass that follows a commit or an outcome. */
+#define BATCH_MS 5    /* How long an outcome waits for others. */
+#define PAUSE_MS 20   /* The delay while a new leader is not ready. */
+#define IDLE_MS  1000 /* The longest delay, after which new handlers and clock steps are noticed.  \
+                       */
+
+enum attempt_state { ATTEMPT_RUNNING, ATTEMPT_FINISHED, ATTEMPT_SENT };
+
+struct job_attempt {
+    struct job_attempt *next, *prev;
+    struct job_runner *runner;
+    enum attempt_state state;
+    void *handle;         /* The executor's handle, while the job is running. */
+    uint64_t deadline_ms; /* Monotonic time. */
+    uint32_t number;
+    char id[JOB_ID_BYTES];
+    size_t owner_len;
+    char queue[2 * JOB_NAME_BYTES_MAX + 2]; /* "OWNER/NAME" */
+    struct buf outcome;                     /* The JSON object for `finish-jobs`. */
+};
+
+struct job_runner {
+    struct job_runner_options o;
+    bool leads;
+    struct env_timer *pass_timer, *send_timer;
+    bool pass_soon, send_scheduled, sending;
+    struct job_attempt *attempts;
+    size_t attempts_count, running;
+    struct buf queues; /* The struct due_queue of the current pass. */
+    size_t turn;       /* Rotates which queue starts first. */
+    struct request request;
+    struct span argv[2];
+    struct buf batch;
+    uint64_t succeeded, failed;
+    struct log_limit failure_log_limit;
+};
+
+static uint64_t mono_ms(const struct job_runner *r) { return r->o.env->ops->mono_ms(r->o.env); }
+
+/* Returns the time against which jobs are due. Entries can be ahead of this node's clock. */
+static uint64_t cluster_time_ms(const struct job_runner *r)
+{
+    uint64_t wall = r->o.env->ops->wall_ms(r->o.env);
+    uint64_t logged = store_time_ms(cluster_store(r->o.cluster));
+    return wall > logged ? wall : logged;
+}
+
+static void schedule_pass(struct job_runner *r)
+{
+    if (r->leads && !r->pass_soon) {
+        r->pass_soon = true;
+        r->o.env->ops->timer_start(r->pass_timer, SOON_MS);
+    }
+}
+
+/* Forgets an attempt, and stops its job if it is still running. */
+static void free_attempt(struct job_attempt *a)
+{
+    struct job_runner *r = a->runner;
+    if (a->state == ATTEMPT_RUNNING) {
+        r->running--;
+        r->o.executor->cancel(r->o.arg, a->handle);
+    }
+    LIST_UNLINK(&r->attempts, a);
+    r->attempts_count--;
+    buf_free(&a->outcome);
+    mem_free(a);
+}
+
+static void free_attempts_in(struct job_runner *r, enum attempt_state state)
+{
+    for (struct job_attempt *a = r->attempts, *next; a != NULL; a = next) {
+        next = a->next;
+        if (a->state == state) {
+            free_attempt(a);
+        }
+    }
+}
+
+/* ---- Recording outcomes ---------------------------------------------------------------------- */
+
+static void schedule_send(struct job_runner *r, uint64_t after_ms)
+{
+    if (!r->send_scheduled && !r->sending) {
+        r->send_scheduled = true;
+        r->o.env->ops->timer_start(r->send_timer, after_ms);
+    }
+}
+
+/* Forgets the outcomes that have committed. After an error, only the leader sends them again. */
+static void on_recorded(struct request *request, const struct answer *response)
+{
+    struct job_runner *r = request->arg;
+    bool again = response->code != 0 && r->leads;
+    r->sending = false;
+    if (!again) {
+        free_attempts_in(r, ATTEMPT_SENT);
+    } else if (log_allowed(&r->failure_log_limit, mono_ms(r), IDLE_MS)) {
+        log_warn("cannot record the outcomes of jobs: %s", response->error->message);
+    }
+    if (r->attempts_count > r->running) {
+        schedule_send(r, again ? IDLE_MS : BATCH_MS);
+    }
+    schedule_pass(r);
+}
+
+/* Sends all outcomes that have not committed as one request. */
+static void send_outcomes(void *arg)
+{
+    struct job_runner *r = arg;
+    r->send_scheduled = false;
+    buf_clear(&r->batch);
+    buf_put_u8(&r->batch, '[');
+    for (struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
+        if (a->state != ATTEMPT_RUNNING) {
+            a->state = ATTEMPT_SENT;
+            json_put_comma(&r->batch);
+            buf_put(&r->batch, a->outcome.data, a->outcome.len);
+        }
+    }
+    buf_put_u8(&r->batch, ']');
+    r->argv[0] = span_of("usher:finish-jobs");
+    r->argv[1] = buf_span(&r->batch);
+    r->request = (struct request){ .argv = r->argv,
+                                   .argc = 2,
+                                   .user = { .name = span_of("jobs"), .access = ACCESS_ADMIN },
+                                   .cb = on_recorded,
+                                   .arg = r };
+    r->sending = true;
+    r->o.sink.submit(r->o.sink.service, &r->request);
+}
+
+static bool is_failure(const struct job_outcome *outcome)
+{
+    return outcome->result == JOB_FAILED || outcome->result == JOB_GAVE_UP;
+}
+
+static void encode_outcome(struct job_attempt *a, const struct job_outcome *outcome)
+{
+    struct buf *out = &a->outcome;
+    buf_put_u8(out, '{');
+    json_field_string(out, "queue", span_of(a->queue));
+    json_field_string(out, "id", span_make(a->id, sizeof a->id));
+    json_field_int(out, "attempt", a->number);
+    if (is_failure(outcome)) {
+        json_field_string(out, "error", text_beginning(outcome->error, JOB_ERROR_BYTES_MAX));
+    }
+    if (outcome->result == JOB_GAVE_UP) {
+        json_field_bool(out, "last", true);
+    }
+    if (outcome->result == JOB_REPEATS) {
+        json_field_int(out, "repeat_ms", (int64_t)outcome->repeat_ms);
+    }
+    buf_put_u8(out, '}');
+}
+
+void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome)
+{
+    struct job_runner *r = a->runner;
+    a->state = ATTEMPT_FINISHED;
+    r->running--;
+    schedule_pass(r);
+    encode_outcome(a, outcome);
+    if (outcome->result == JOB_INTERRUPTED || a->outcome.failed) {
+        free_attempt(a);
+        return;
+    }
+    r->failed += is_failure(outcome);
+    r->succeeded += !is_failure(outcome);
+    if (is_failure(outcome) && log_allowed(&r->failure_log_limit, mono_ms(r), IDLE_MS)) {
+        log_warn("%s: attempt %u of job %.*s failed: %.*s", a->queue, a->number, JOB_ID_BYTES,
+                 a->id, SPAN_ARG(text_beginning(outcome->error, JOB_ERROR_BYTES_MAX)));
+    }
+    schedule_send(r, BATCH_MS);
+}
+
+/* ---- Starting jobs --------------------------------------------------------------------------- */
+
+/* One pass over the queues. The store does not change during it. */
+struct job_pass {
+    struct job_runner *runner;
+    const struct store *store;
+    uint64_t now_ms, committed;
+    uint64_t wait_ms; /* The time until the next pass. */
+};
+
+/* A queue that has a due job. The arrays are indexed by JOB_WAITING and JOB_FAILING. */
+struct due_queue {
+    struct job_queue queue;
+    void *handler;
+    struct job next[JOB_DEAD];
+    bool has_next[JOB_DEAD];
+};
+
+static void wake_after(struct job_pass *p, uint64_t ms)
+{
+    p->wait_ms = ms < p->wait_ms ? ms : p->wait_ms;
+}
+
+static bool is_attempted(const struct job_runner *r, struct span id)
+{
+    const struct job_attempt *a = r->attempts;
+    while (a != NULL && memcmp(a->id, id.data, sizeof a->id) != 0) {
+        a = a->next;
+    }
+    return a != NULL;
+}
+
+/* Finds the queue's next job in `state` that can start now. `after` is NULL or the previous one. */
+static void find_next(struct job_pass *p, struct due_queue *q, enum job_state state,
+                      const struct job *after)
+{
+    struct job *job = &q->next[state];
+    bool found = jobs_next_due(p->store, &q->queue, state, after, job);
+    while (found && is_attempted(p->runner, job->id)) { /* JR3 */
+        found = jobs_next_due(p->store, &q->queue, state, job, job);
+    }
+    if (found && job->due_ms > p->now_ms) {
+        wake_after(p, job->due_ms - p->now_ms);
+        found = false;
+    }
+    /* JR1: The leader's store includes the entries in flight. Their commit causes another pass. */
+    q->has_next[state] = found && job_id_index(job->id) <= p->committed;
+}
+
+/* Adds a queue to the pass if one of its jobs can start. */
+static bool collect_queue(void *arg, const struct job_queue *queue)
+{
+    struct job_pass *p = arg;
+    struct job_runner *r = p->runner;
+    struct due_queue q = { .queue = *queue, .handler = r->o.executor->find(r->o.arg, queue) };
+    if (q.handler == NULL || jobs_paused(p->store, queue)) {
+        return true;
+    }
+    find_next(p, &q, JOB_WAITING, NULL);
+    find_next(p, &q, JOB_FAILING, NULL);
+    if (q.has_next[JOB_WAITING] || q.has_next[JOB_FAILING]) {
+        buf_put(&r->queues, &q, sizeof q);
+    }
+    return true;
+}
+
+/* Returns whether the limits on concurrency allow another job of this queue. */
+static bool has_capacity(const struct job_runner *r, const struct job_queue *q)
+{
+    size_t of_owner = 0, of_queue = 0;
+    for (const struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
+        if (a->state == ATTEMPT_RUNNING && span_eq(q->owner, span_make(a->queue, a->owner_len))) {
+            of_owner++;
+            of_queue += span_is(q->name, a->queue + a->owner_len + 1);
+        }
+    }
+    return r->attempts_count < JOBS_UNRECORDED_MAX && of_queue < JOBS_RUNNING_PER_QUEUE_MAX &&
+           of_owner < JOBS_RUNNING_PER_OWNER_MAX &&
+           (of_owner == 0 || r->running < JOBS_RUNNING_MAX);
+}
+
+/* Starts an attempt of `job`. Returns false if the executor or the memory does not allow it. */
+static bool start_attempt(struct job_runner *r, void *handler, const struct job *job)
+{
+    struct job_attempt *a = mem_zalloc(sizeof *a);
+    if (a == NULL) {
+        return false;
+    }
+    a->runner = r;
+    a->deadline_ms = mono_ms(r) + r->o.timeout_ms;
+    a->number = job->failures + 1;
+    a->owner_len = job->owner.len;
+    memcpy(a->id, job->id.data, sizeof a->id);
+    (void)snprintf(a->queue, sizeof a->queue, "%.*s/%.*s", SPAN_ARG(job->owner),
+                   SPAN_ARG(job->name));
+    a->handle = r->o.executor->start(r->o.arg, handler, job, a);
+    if (a->handle == NULL) {
+        mem_free(a);
+        return false;
+    }
+    LIST_PUSH(&r->attempts, a);
+    r->attempts_count++;
+    r->running++;
+    return true;
+}
+
+/* Starts the queue's job that has been due longest. Returns false if none can start. */
+static bool start_next(struct job_pass *p, struct due_queue *q)
+{
+    bool retry =
+        q->has_next[JOB_FAILING] &&
+        (!q->has_next[JOB_WAITING] || q->next[JOB_FAILING].due_ms < q->next[JOB_WAITING].due_ms);
+    enum job_state state = retry ? JOB_FAILING : JOB_WAITING;
+    if (!q->has_next[state] || !has_capacity(p->runner, &q->queue) ||
+        !start_attempt(p->runner, q->handler, &q->next[state])) {
+        return false;
+    }
+    find_next(p, q, state, &q->next[state]);
+    return true;
+}
+
+/* Lets the queues take turns in starting one job, until none can start another. */
+static void start_due_jobs(struct job_pass *p)
+{
+    struct job_runner *r = p->runner;
+    buf_clear(&r->queues);
+    jobs_each_queue(p->store, SPAN_EMPTY, collect_queue, p);
+    struct due_queue *queues = (struct due_queue *)(void *)r->queues.data;
+    size_t count = r->queues.len / sizeof *queues;
+    /* The next pass continues after the last queue that got a turn. */
+    for (size_t at = r->turn, idle = 0; idle < count; at++) {
+        bool started = start_next(p, &queues[at % count]);
+        idle = started ? 0 : idle + 1;
+        r->turn = started ? at % count + 1 : r->turn;
+    }
+}
+
+/* Stops the attempts that have exceeded the time limit, and records them as failed. */
+static void stop_overdue(struct job_runner *r)
+{
+    uint64_t now = mono_ms(r);
+    for (struct job_attempt *a = r->attempts, *next; a != NULL; a = next) {
+        next = a->next;
+        if (a->state == ATTEMPT_RUNNING && a->deadline_ms <= now) {
+            char text[80];
+            (void)snprintf(text, sizeof text, "the handler exceeded its time limit of %g s",
+                           (double)r->o.timeout_ms / 1000);
+            r->o.executor->cancel(r->o.arg, a->handle);
+            job_attempt_finish(a, &(struct job_outcome){ JOB_FAILED, span_of(text), 0 });
+        }
+    }
+}
+
+static void run_pass(void *arg)
+{
+    struct job_runner *r = arg;
+    struct cluster_status status;
+    cluster_status(r->o.cluster, &status);
+    struct job_pass p = { .runner = r,
+                          .store = cluster_store(r->o.cluster),
+                          .now_ms = cluster_time_ms(r),
+                          .committed = status.applied,
+                          .wait_ms = status.ready ? IDLE_MS : PAUSE_MS };
+    stop_overdue(r);
+    r->pass_soon = false;
+    if (status.ready) {
+        start_due_jobs(&p);
+    }
+    if (!status.ready || r->running > 0 || jobs_exist(p.store)) {
+        r->o.env->ops->timer_start(r->pass_timer, p.wait_ms);
+    }
+}
+
+void job_runner_committed(struct job_runner *r)
+{
+    if (r->leads && !r->pass_soon && jobs_exist(cluster_store(r->o.cluster))) {
+        schedule_pass(r);
+    }
+}
+
+void job_runner_role(struct job_runner *r, int role)
+{
+    r->leads = role == ROLE_LEADER;
+    if (r->leads) {
+        schedule_pass(r);
+        return;
+    }
+    /* The next leader starts these jobs again. Finished ones are still reported to it. */
+    free_attempts_in(r, ATTEMPT_RUNNING);
+    r->o.env->ops->timer_stop(r->pass_timer);
+    r->pass_soon = false;
+}
+
+/* ---- Metrics --------------------------------------------------------------------------------- */
+
+struct job_metrics {
+    const struct store *store;
+    uint64_t now_ms;
+    struct buf *out;
+};
+
+static bool put_counts(void *arg, const struct job_queue *q)
+{
+    const struct job_metrics *m = arg;
+    for (int state = 0; state < JOB_STATES; state++) {
+        buf_printf(m->out, "usher_jobs{queue=\"%.*s/%.*s\",state=\"%s\"} %llu\n",
+                   SPAN_ARG(q->owner), SPAN_ARG(q->name), job_state_name((enum job_state)state),
+                   (unsigned long long)q->counts[state]);
+    }
+    return true;
+}
+
+static bool put_lateness(void *arg, const struct job_queue *q)
+{
+    const struct job_metrics *m = arg;
+    uint64_t due_ms = jobs_first_due_ms(m->store, q);
+    uint64_t late_ms = due_ms != 0 && due_ms < m->now_ms ? m->now_ms - due_ms : 0;
+    buf_printf(m->out, "usher_jobs_late_seconds{queue=\"%.*s/%.*s\"} %.3f\n", SPAN_ARG(q->owner),
+               SPAN_ARG(q->name), (double)late_ms / 1000);
+    return true;
+}
+
+void job_runner_metrics(const struct job_runner *r, struct buf *out)
+{
+    struct job_metrics m = { cluster_store(r->o.cluster), cluster_time_ms(r), out };
+    buf_put_str(out, "# HELP usher_jobs Stored jobs, by queue and state.\n"
+                     "# TYPE usher_jobs gauge\n");
+    jobs_each_queue(m.store, SPAN_EMPTY, put_counts, &m);
+    buf_put_str(out,
+                "# HELP usher_jobs_late_seconds How long a queue's earliest job has been due.\n"
+                "# TYPE usher_jobs_late_seconds gauge\n");
+    jobs_each_queue(m.store, SPAN_EMPTY, put_lateness, &m);
+    buf_printf(out,
+               "# HELP usher_jobs_running Jobs that this node is running.\n"
+               "# TYPE usher_jobs_running gauge\nusher_jobs_running %zu\n"
+               "# HELP usher_job_attempts_total Attempts to run a job on this node, by outcome.\n"
+               "# TYPE usher_job_attempts_total counter\n"
+               "usher_job_attempts_total{outcome=\"succeeded\"} %llu\n"
+               "usher_job_attempts_total{outcome=\"failed\"} %llu\n",
+               r->running, (unsigned long long)r->succeeded, (unsigned long long)r->failed);
+}
+
+/* ---- Lifecycle ------------------------------------------------------------------------------- */
+
+struct job_runner *job_runner_new(const struct job_runner_options *o)
+{
+    struct job_runner *r = mem_must_alloc(sizeof *r);
+    *r = (struct job_runner){ .o = *o };
+    r->pass_timer = o->env->ops->timer_new(o->env, run_pass, r);
+    r->send_timer = o->env->ops->timer_new(o->env, send_outcomes, r);
+    ASSERT(r->pass_timer != NULL && r->send_timer != NULL);
+    return r;
+}
+
+void job_runner_free(struct job_runner *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    if (r->sending) {
+        r->o.sink.cancel(r->o.sink.service, &r->request);
+    }
+    free_attempts_in(r, ATTEMPT_RUNNING);
+    free_attempts_in(r, ATTEMPT_FINISHED);
+    free_attempts_in(r, ATTEMPT_SENT);
+    r->o.env->ops->timer_free(r->pass_timer);
+    r->o.env->ops->timer_free(r->send_timer);
+    buf_free(&r->queues);
+    buf_free(&r->batch);
+    mem_free(r);
+}

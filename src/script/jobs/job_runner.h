@@ -1,0 +1,59 @@
+/* The job runner starts due jobs while this node is the leader, and records their outcomes through
+ * the log. It knows nothing about Lua, so that the simulator can run it with handlers of its own.
+ *
+ * Invariants
+ *   JR1 A job starts only after the entry that added it has committed.
+ *   JR2 A job stays in the store until an attempt has succeeded, so it runs at least once.
+ *   JR3 This node does not start a job again before its last outcome has committed. */
+#ifndef USHER_SCRIPT_JOB_RUNNER_H
+#define USHER_SCRIPT_JOB_RUNNER_H
+
+#include "base/env.h"
+#include "cluster/cluster.h"
+#include "command/request.h"
+#include "store/jobs.h"
+
+struct job_runner;
+struct job_attempt;
+
+/* The functions that run jobs. `arg` is the one in job_runner_options. */
+struct job_executor {
+    /* Returns the handler for a queue, or NULL if its jobs must wait. The runner uses it only
+     * before it returns to the event loop. */
+    void *(*find)(void *arg, const struct job_queue *q);
+    /* Starts a job and returns a handle for `cancel`, or NULL if the job must wait. `job` is valid
+     * only during the call. The executor must call job_attempt_finish() later, never from inside
+     * this function. */
+    void *(*start)(void *arg, void *handler, const struct job *job, struct job_attempt *attempt);
+    /* Stops a job. Its attempt is invalid afterwards. */
+    void (*cancel)(void *arg, void *handle);
+};
+
+struct job_runner_options {
+    struct env *env;
+    struct cluster *cluster;
+    struct request_sink sink;
+    const struct job_executor *executor; /* Must outlive the runner. */
+    void *arg;
+    uint64_t timeout_ms; /* The time limit of an attempt. */
+};
+
+struct job_outcome {
+    enum { JOB_SUCCEEDED, JOB_FAILED, JOB_GAVE_UP, JOB_REPEATS, JOB_INTERRUPTED } result;
+    struct span error;  /* For JOB_FAILED and JOB_GAVE_UP. It is copied. */
+    uint64_t repeat_ms; /* For JOB_REPEATS, the delay of the job that replaces this one. */
+};
+
+struct job_runner *job_runner_new(const struct job_runner_options *o); /* Aborts without memory. */
+/* Cancels all attempts. Call it while the service still exists. `r` may be NULL. */
+void job_runner_free(struct job_runner *r);
+/* Call these two from service_events.role and service_events.committed. */
+void job_runner_role(struct job_runner *r, int role);
+void job_runner_committed(struct job_runner *r);
+
+/* Ends an attempt. JOB_INTERRUPTED is not recorded, so the job simply starts again. */
+void job_attempt_finish(struct job_attempt *attempt, const struct job_outcome *outcome);
+
+void job_runner_metrics(const struct job_runner *r, struct buf *out); /* Prometheus text format. */
+
+#endif
