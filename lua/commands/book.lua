@@ -85,12 +85,23 @@ local function add_alternatives(tx, req, hold, denial)
     denial.offered = { [field] = words, hint = denial.hint }
 end
 
+--- Rejects payment details for an order that is already booked, unless they repeat a payment that is recorded.
+local function check_repeated_payment(tx, order, req)
+    if not req.method or (order.balance == 0 and (order.price == 0 or not req.reference)) then return end
+    for _, entry in ipairs(req.reference and tx:ledger(order) or {}) do
+        if entry.method == req.method and entry.reference == req.reference then return end
+    end
+    deny { code = "CONFLICT", message = "the order is already booked, so this payment was not recorded",
+        hint = "record it with pay" }
+end
+
 --- Handles a rejection by tx:take. Returns the customer's own order if it already has these seats. Otherwise raises the
 --- rejection again with a better hint.
 local function handle_rejection(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
     if order and order.status == (hold and "held" or "booked") then
+        check_repeated_payment(tx, order, req)
         return helpers.with(tx, order, { already = true })
     end
     if order then
@@ -110,9 +121,18 @@ local function hold(tx, req)
     return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order)
 end
 
+--- Adds the request's payment details to the options of tx:take or tx:confirm, and returns those.
+local function with_payment(req, options)
+    options.method, options.reference, options.unpaid = req.method, req.reference, req.unpaid or nil
+    return options
+end
+
 local function book(tx, req)
-    local ok, order = pcall(tx.take, tx,
-        { customer = req.customer, seats = req.seats, metadata = req.metadata })
+    if (req.set_price or req.booked_at) and tx.user.access ~= "operator" and tx.user.access ~= "admin" then
+        deny { code = "NOPERM", message = "only an operator can use --set-price and --booked-at" }
+    end
+    local ok, order = pcall(tx.take, tx, with_payment(req, { customer = req.customer, seats = req.seats,
+        metadata = req.metadata, price = req.set_price, booked_at = req.booked_at }))
     if ok then return order end
     return handle_rejection(tx, req, nil, order)
 end
@@ -166,7 +186,7 @@ local function best(tx, req)
         or #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
     if #choices == 0 then deny_best(req, reason, why) end
     local order, denial = helpers.take_first(tx, choices,
-        { customer = req.customer, hold = ttl, metadata = req.metadata })
+        with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
     -- Report why the numbered seats, the first choice, failed.
     if not order and why then deny_best(req, reason, why) end
     return order or error(denial, 0)
@@ -204,16 +224,17 @@ end
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
     if order.status == "booked" and not metadata then
+        check_repeated_payment(tx, order, req)
         return helpers.with(tx, order, { already = true })
     elseif order.status == "booked" then
         deny { code = "CONFLICT", message = "the order is already booked",
             hint = "use set-order to change its metadata" }
     elseif not has_expired(tx, order) then
         helpers.need_live(order)
-        return tx:confirm(order, { metadata = metadata })
+        return tx:confirm(order, with_payment(req, { metadata = metadata }))
     end
     check_late(tx, order)
-    return tx:take { late = order, metadata = metadata }
+    return tx:take(with_payment(req, { late = order, metadata = metadata }))
 end
 
 --- Rejects the request if the amount that the shop has charged (--price) differs from the order's price.
@@ -249,7 +270,7 @@ local function confirm(tx, req)
     local booked = true
     for _, order in ipairs(basket(req).orders) do
         booked = booked and order.status == "booked"
-        if order.status ~= "booked" or req.metadata or req.merge then confirm_order(tx, order, req) end
+        if order.status ~= "booked" or req.metadata or req.merge or req.method then confirm_order(tx, order, req) end
     end
     local answer = basket(req)
     check_price(req.price, answer.price, booked)
@@ -264,6 +285,10 @@ local SEATS = { "seats", "seat", many = true, help = "the seats, such as A1, A1.
 local CODE = { "code", "string", many = true, meta = "C",
     help = "a presale, discount or other code that the policy checks" }
 local METADATA = { "metadata", "json", help = "a JSON object that is stored with the order and returned unchanged" }
+local METHOD = { "method", "string", meta = "M",
+    help = "how the booking was paid: cash, card, comp, transfer or a provider's name" }
+local REFERENCE = { "reference", "string", meta = "R", help = "the provider's ID of the payment, or a receipt number" }
+local UNPAID = { "unpaid", "bool", help = "book the seats with an open balance, which `pay` settles later" }
 local TTL = { "ttl", "duration", help = "how long the hold lasts; defaults to the policy's `hold_ttl`" }
 
 local LIMIT = "The request exceeds a limit of the policy."
@@ -301,11 +326,17 @@ return {
         summary = "Book seats immediately, without a hold",
         example = "book 1 ann A1 A2",
         description = [[Books seats in one step, for example at the box office. Either all seats are booked or none is.
+            Without `--method` or `--unpaid`, the booking counts as paid elsewhere. Only an operator can use
+            `--set-price` and `--booked-at`.
 
             If the customer has already booked exactly these seats with these ticket types, the command returns that
             order with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
-        options = { CODE, METADATA },
+        options = {
+            CODE, METADATA, METHOD, REFERENCE, UNPAID,
+            { "set-price", "money", meta = "P", help = "for an import: the total price, instead of the policy's" },
+            { "booked-at", "time", meta = "T", help = "for an import: when the seats were originally booked" },
+        },
         guest = { args = { "event", "seats", "code" }, customer = "customer", contact = "metadata",
             reserves = true, books = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
@@ -336,6 +367,7 @@ return {
             { "split", "bool", help = "split the party if it cannot sit together" },
             CODE,
             METADATA,
+            METHOD, REFERENCE, UNPAID,
         },
         guest = { args = { "events", "count", "tickets", "category", "split", "code" },
             customer = "customer", reserves = true },
@@ -375,7 +407,8 @@ return {
         example = "confirm 7H2K",
         description = [[Books the seats of a hold, usually after the customer has paid. With several orders, either all
             are booked or none is, and `--price` is their total. Confirming an order that is already booked returns it
-            with `"already": true`.
+            with `"already": true`. The balance is recorded as paid with `--method`, stays open with `--unpaid`, and
+            otherwise counts as paid elsewhere.
 
             An expired hold can be confirmed only if the policy sets `late_confirm`. That counts as a new sale: the
             seats must still be free, the rules are checked again, and any codes must be given again.]],
@@ -390,6 +423,7 @@ return {
             { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
             { "price", "money", meta = "P",
                 help = "the amount that was charged; fails if the order costs a different amount" },
+            METHOD, REFERENCE, UNPAID,
         },
         guest = { args = { "order", "price", "code" }, order = "order", contact = "metadata", books = true },
         errors = {

@@ -64,6 +64,7 @@ function M.with(tx, order, extra)
         expires_at = order.expires_at or null, seats = json.list(order.seats),
         lines = json.list(order.lines), price = order.price, currency = order.currency or null,
         metadata = order.metadata and tx:raw(order.metadata) or null,
+        paid = order.paid, balance = order.balance, refund_owed = order.refund_owed > 0 and order.refund_owed or nil,
     }
     for key, value in pairs(extra) do out[key] = value end
     return out

@@ -51,6 +51,9 @@ enum argument_role {
     ROLE_TTL,
     ROLE_METADATA,
     ROLE_CODE,
+    ROLE_METHOD,
+    ROLE_REFERENCE,
+    ROLE_UNPAID,
 };
 
 /* Returns the role of the argument with this name and type, or ROLE_UNKNOWN. */
@@ -64,6 +67,8 @@ static enum argument_role role_of(const struct arg_def *arg)
         { "event", ARG_EVENT, ROLE_EVENT },      { "customer", ARG_CUSTOMER, ROLE_CUSTOMER },
         { "seats", ARG_SEAT, ROLE_SEATS },       { "ttl", ARG_DURATION, ROLE_TTL },
         { "metadata", ARG_JSON, ROLE_METADATA }, { "code", ARG_STRING, ROLE_CODE },
+        { "method", ARG_STRING, ROLE_METHOD },   { "reference", ARG_STRING, ROLE_REFERENCE },
+        { "unpaid", ARG_BOOL, ROLE_UNPAID },
     };
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (arg->type == known[i].type && strcmp(arg->name, known[i].name) == 0) {
@@ -101,6 +106,9 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     case ROLE_METADATA:
         d->order.metadata = v->text;
         return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
+    case ROLE_METHOD: d->order.payment.method = v->text; return v->text.len > 0;
+    case ROLE_REFERENCE: d->order.payment.reference = v->text; return true;
+    case ROLE_UNPAID: d->order.payment.unpaid = v->number != 0; return true;
     case ROLE_CODE: return true; /* tx:take reads codes directly from the call. */
     default: return false;
     }

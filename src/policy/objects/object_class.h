@@ -29,7 +29,8 @@ int object_no_field(lua_State *L, int kind, int key);
     X(free) X(customer) X(expires_at) X(first_held_at) X(changed_at) X(seats) X(lines) \
     X(metadata) X(policy) X(unjudged) X(now) X(user) X(dry_run) X(overbook) X(start) \
     X(contact) X(answers) X(ticket_answers) X(tickets) X(feature_level) \
-    X(booked_at) X(refunds) X(starts_at) X(time_zone) X(utc_offset_ms)
+    X(booked_at) X(refunds) X(starts_at) X(time_zone) X(utc_offset_ms) \
+    X(paid) X(balance) X(refunded) X(refund_owed)
 /* clang-format on */
 enum field {
     FIELD_NONE,

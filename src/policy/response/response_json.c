@@ -13,6 +13,7 @@
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
+#include "store/ledger/ledger.h"
 #include "store/order_fields.h"
 
 /* Fast output
@@ -226,6 +227,26 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
     return to;
 }
 
+/* Writes ,"paid":..,"balance":..[,"refund_owed":..] as of the ledger entry `last_entry`. */
+static uint8_t *put_money(struct buf *out, uint8_t *to, const struct store *s,
+                          const struct order *o, uint32_t last_entry)
+{
+    struct ledger_account account = order_account_at(s, o, last_entry);
+    to = reserve_space(out, to, PART_BYTES_MAX);
+    if (to == NULL) {
+        return NULL;
+    }
+    to = PUT_LITERAL(to, ",\"paid\":");
+    to = put_number(to, account.paid);
+    to = PUT_LITERAL(to, ",\"balance\":");
+    to = put_number(to, order_balance(o, &account));
+    if (account.owed > 0) {
+        to = PUT_LITERAL(to, ",\"refund_owed\":");
+        to = put_number(to, account.owed);
+    }
+    return to;
+}
+
 /* Writes the answers of each ticket as a list, with {} for a ticket that has none. */
 static void put_ticket_answers(struct buf *out, const struct order *o, struct span value)
 {
@@ -269,11 +290,18 @@ static void put_optional_fields(struct buf *out, const struct store *s, const st
 
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
+    render_order_as_of(out, s, o, index, ledger_count(s));
+}
+
+void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
+                        uint32_t last_entry)
+{
     uint8_t *to = put_head(out, o);
     to = to != NULL ? put_seats(out, to, s, o) : NULL;
     to = to != NULL ? reserve_space(out, to, PART_BYTES_MAX) : NULL;
     to = to != NULL ? put_lines(out, PUT_LITERAL(to, "],\"lines\":["), s, o) : NULL;
     to = to != NULL ? put_tail(out, to, s, o) : NULL;
+    to = to != NULL ? put_money(out, to, s, o, last_entry) : NULL;
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
     }

@@ -10,6 +10,11 @@
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index);
 /* Like render_order(), but omits the closing brace so that the caller can add fields. */
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index);
+/* Like render_order_unclosed(), but ignores the ledger entries after the serial `last_entry`. */
+void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
+                        uint32_t last_entry);
+/* Appends the ledger entry with this serial (ledger_json.c). */
+void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial);
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index);
 /* Appends the object at stack index `index`. Returns false if it has no JSON form. This is a

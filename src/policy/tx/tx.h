@@ -5,6 +5,7 @@
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
+#include "policy/tx/orders/order_money.h"
 #include "policy/vm/vm.h"
 
 /* Creates the `tx` object. `more` is a NULL-terminated list of extra methods that the engine
@@ -27,6 +28,7 @@ struct new_order {
     struct span customer, metadata;
     struct places *places;
     struct hold hold;
+    struct payment_details payment;
 };
 
 /* Evaluates the rules, prices and creates the order, runs its hooks, and writes its ID to `id`. If
@@ -40,6 +42,7 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[], tx_admin_methods[],
     tx_attempt_methods[], tx_codes_methods[], tx_field_methods[];
 extern const luaL_Reg tx_job_methods[];
+extern const luaL_Reg tx_ledger_methods[];
 int tx_chart_put(lua_State *L);
 int tx_event_rechart(lua_State *L);
 int tx_chart_remove(lua_State *L);

@@ -102,10 +102,17 @@ void tx_open(lua_State *L, const luaL_Reg *more)
         { "seats_view", tx_seats_view }, { "best", tx_best },     { "near", tx_near },
         { "single", tx_single },         { "within", tx_within }, { NULL, NULL }
     };
-    const luaL_Reg *const lists[] = {
-        tx_read_methods,  tx_write_methods, tx_order_methods, tx_admin_methods, tx_attempt_methods,
-        tx_codes_methods, tx_field_methods, tx_job_methods,   search_methods,   more
-    };
+    const luaL_Reg *const lists[] = { tx_read_methods,
+                                      tx_write_methods,
+                                      tx_order_methods,
+                                      tx_ledger_methods,
+                                      tx_admin_methods,
+                                      tx_attempt_methods,
+                                      tx_codes_methods,
+                                      tx_field_methods,
+                                      tx_job_methods,
+                                      search_methods,
+                                      more };
     struct policy *p = vm_of(L);
     /* Every command looks up methods, so __index is a table, which Lua searches without a function
      * call. The fields can be that table's fallback because there is only one tx. */

@@ -204,7 +204,7 @@ static void put_member(const struct effect *f, enum member m, struct buf *out)
     case M_TIME: buf_put_varint(out, f->time_ms); break;
     case M_ARGS: buf_put_u64(out, f->args_digest); break;
     case M_PRICE: buf_put_svarint(out, f->price); break;
-    case M_KEPT: buf_put_varint(out, (uint64_t)f->kept); break;
+    case M_KEPT: buf_put_svarint(out, f->kept); break;
     case M_CODE: buf_put_varint(out, (uint64_t)f->code); break;
     case M_PLACES: put_places(f, out); break;
     case M_OPEN:
@@ -314,7 +314,10 @@ static void get_member(struct reader *r, struct effect *f, enum member m, struct
     case M_VERSION: f->version = (uint32_t)get_nonzero(r, UINT32_MAX); break;
     case M_UNTIL: f->until_ms = get_nonzero(r, UINT64_MAX); break;
     case M_TIME: f->time_ms = get_nonzero(r, UINT64_MAX); break;
-    case M_KEPT: f->kept = (int64_t)get_nonzero(r, INT64_MAX); break;
+    case M_KEPT:
+        f->kept = reader_svarint(r);
+        r->failed |= f->kept == 0;
+        break;
     case M_CODE: f->code = (int)get_nonzero(r, CODE_MAX); break;
     case M_PLACES: get_places(r, f, scratch); break;
     case M_ARGS:

@@ -5,8 +5,6 @@
  * therefore always add up to its tickets. */
 #include "store/effects/effects_impl.h"
 
-#include "base/text.h"
-
 /* ---- Deriving the sale ---- */
 
 static struct ledger_line *total_at(struct ledger *l, size_t i)
@@ -218,30 +216,14 @@ static int record_movement(struct store *s, const struct effect *f, enum ledger_
     return rc != 0 ? rc : append_entry(s, slot, &entry, e);
 }
 
-static int check_details(const struct store *s, const struct effect *f, struct error *e)
-{
-    if (f->time_ms > s->time_ms) {
-        return error_set(e, ERR_BADARG, "the date must not be in the future");
-    }
-    if (f->method.len > LEDGER_METHOD_BYTES_MAX || (f->method.len > 0 && !text_is_id(f->method))) {
-        return error_set(e, ERR_BADARG, "the payment method must be an ID of at most %d bytes",
-                         LEDGER_METHOD_BYTES_MAX);
-    }
-    if (f->text.len > LEDGER_REFERENCE_BYTES_MAX || (f->text.len > 0 && !text_is_utf8(f->text))) {
-        return error_set(e, ERR_BADARG, "the reference must be text of at most %d bytes",
-                         LEDGER_REFERENCE_BYTES_MAX);
-    }
-    if (f->user.len > NAME_BYTES_MAX || f->kept < 0 || f->kept > PRICE_MAX) {
-        return error_set(e, ERR_BADARG, "the ledger entry is out of range");
-    }
-    return 0;
-}
-
 int do_ledger(struct store *s, const struct effect *f, struct error *e)
 {
-    int rc = check_details(s, f, e);
+    int rc = ledger_check_details(s, f->method, f->text, f->time_ms, e);
     if (rc != 0) {
         return rc;
+    }
+    if (f->user.len > NAME_BYTES_MAX || f->kept < -LEDGER_TOTAL_MAX || f->kept > PRICE_MAX) {
+        return error_set(e, ERR_BADARG, "the ledger entry is out of range");
     }
     switch (f->code) {
     case LEDGER_SALE:

@@ -5,6 +5,7 @@
 #include "store/ledger/ledger_impl.h"
 
 #include "store/records/records.h"
+#include "store/undo.h"
 
 #define PAGE_ENTRIES 256u
 
@@ -245,13 +246,33 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
+uint32_t ledger_committing(const struct store *s, uint32_t *count)
+{
+    uint32_t first = s->ledger.count + 1;
+    *count = 0;
+    for (unsigned i = 0; i < s->groups_len; i++) {
+        const struct undo_group *g = group_nth(s, i);
+        for (size_t k = 0; k < g->len; k++) {
+            first -= g->records[k].kind == UNDO_LEDGER;
+            *count += i == 0 && g->records[k].kind == UNDO_LEDGER;
+        }
+    }
+    return first;
+}
+
 struct ledger_account order_account(const struct store *s, const struct order *o)
 {
-    uint32_t newest = ledger_newest(s, order_id(o));
-    if (newest != 0) {
-        struct ledger_entry entry;
-        ledger_read(s, newest, &entry);
-        return entry.account;
+    return order_account_at(s, o, s->ledger.count);
+}
+
+struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last)
+{
+    struct ledger_entry entry;
+    for (uint32_t serial = ledger_newest(s, order_id(o)); serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        if (serial <= last) {
+            return entry.account;
+        }
     }
     bool booked = o->status == ORDER_BOOKED;
     return (struct ledger_account){ .paid = booked && o->price > 0 ? o->price : 0,

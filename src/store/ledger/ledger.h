@@ -83,6 +83,14 @@ struct ledger_line {
 
 const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "refund_owed". */
 
+/* Returns ERR_BADARG unless an entry may have this method, reference and date. Each may be empty.
+ */
+int ledger_check_details(const struct store *s, struct span method, struct span reference,
+                         uint64_t time_ms, struct error *e);
+
+/* Returns the serial of the first entry of the oldest in-flight group, and sets *count to the
+ * number of its entries. Call it where store_changes() may be called. */
+uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial of the newest one. */
 uint32_t ledger_count(const struct store *s);
 /* Decodes the entry with this serial, which must be between 1 and ledger_count(). */
@@ -111,6 +119,8 @@ struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32
 /* Returns an order's totals. A booked order without entries is from before feature level 3, and
  * counts as paid elsewhere. */
 struct ledger_account order_account(const struct store *s, const struct order *o);
+/* Like order_account(), but ignores the entries after serial `last`. */
+struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last);
 /* Returns what the customer still has to pay. */
 static inline int64_t order_balance(const struct order *o, const struct ledger_account *a)
 {

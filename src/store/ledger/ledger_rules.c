@@ -2,7 +2,26 @@
  * one, so a snapshot cannot contain an entry that the store would have rejected. */
 #include "store/ledger/ledger_impl.h"
 
+#include "base/text.h"
 #include "store/records/records.h"
+
+int ledger_check_details(const struct store *s, struct span method, struct span reference,
+                         uint64_t time_ms, struct error *e)
+{
+    if (time_ms > s->time_ms) {
+        return error_set(e, ERR_BADARG, "the date must not be in the future");
+    }
+    if (method.len > LEDGER_METHOD_BYTES_MAX || (method.len > 0 && !text_is_id(method))) {
+        return error_set(e, ERR_BADARG, "the payment method must be an ID of at most %d bytes",
+                         LEDGER_METHOD_BYTES_MAX);
+    }
+    if (reference.len > LEDGER_REFERENCE_BYTES_MAX ||
+        (reference.len > 0 && !text_is_utf8(reference))) {
+        return error_set(e, ERR_BADARG, "the reference must be text of at most %d bytes",
+                         LEDGER_REFERENCE_BYTES_MAX);
+    }
+    return 0;
+}
 
 /* Reads the entry before `entry` of the same order, or an empty entry if there is none. */
 static void read_previous(const struct store *s, const struct ledger_entry *entry,

@@ -5,6 +5,7 @@
 #include "policy/objects/orders/order_tickets.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
+#include "store/ledger/ledger.h"
 
 static void set_integer(lua_State *L, const char *name, int64_t value)
 {
@@ -102,6 +103,14 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_seats: places_push_order(L, order); return true;
     case FIELD_lines: push_lines(L, order); return true;
     case FIELD_price: lua_pushinteger(L, order->price); return true;
+    case FIELD_paid: lua_pushinteger(L, order_account(s, order).paid); return true;
+    case FIELD_refunded: lua_pushinteger(L, order_account(s, order).refunded); return true;
+    case FIELD_refund_owed: lua_pushinteger(L, order_account(s, order).owed); return true;
+    case FIELD_balance: {
+        struct ledger_account account = order_account(s, order);
+        lua_pushinteger(L, order_balance(order, &account));
+        return true;
+    }
     case FIELD_currency: return push_text(L, order_currency(s, order));
     case FIELD_metadata: return push_text(L, order_metadata(order));
     case FIELD_policy: lua_pushinteger(L, order->policy); return true;

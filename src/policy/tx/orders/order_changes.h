@@ -5,6 +5,7 @@
 #include "policy/objects/orders/charges.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm.h"
+#include "store/ledger/ledger.h"
 
 /* ---- Charges, codes and notes (field_changes.c, tx_codes.c) ---------------------------------- */
 
@@ -29,13 +30,16 @@ void purchase_save_booking_time(lua_State *L, struct span id);
 /* An order's value before a cancellation, from which the refund is computed. */
 struct refundable {
     uint64_t booked_ms; /* The booking time, or 0 if the order was not booked. */
-    int64_t price, refund;
+    int64_t kept;       /* The non-refundable part of its price. */
+    struct ledger_account account;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
-/* Records the refund of a cancellation, which is the drop in the order's value since `before`.
- * `removed` lists the cancelled places, or is NULL if all were cancelled. [-0, +0] */
-void purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
-                          const struct places *removed);
+/* Adds a cancellation to the order's `refunds`. The refund is what has been paid beyond the new
+ * price, less the non-refundable charges of the cancelled places unless `refund_fees` is set.
+ * `removed` lists those places, or is NULL if all were cancelled. Returns the change in the charges
+ * that the venue keeps. [-0, +0] */
+int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
+                             const struct places *removed, bool refund_fees);
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
@@ -48,6 +52,8 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
 
+/* Sets the order's price, unless it already has it. [-0, +0] */
+void price_set(lua_State *L, struct span id, int64_t price);
 /* Returns the order's price minus the prices of its places, that is, its charges plus any manual
  * adjustment. */
 int64_t price_excluding_places(const struct order *o);
@@ -81,6 +87,15 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
  * remaining places keep their prices, because releasing seats must never fail. [-0, +0] */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment);
+
+/* Divides `total`, the price of an order before a split, between that order and the new order
+ * `part`. Fixed charges for the whole order and the manual `adjustment` stay with the original. The
+ * new order costs the rest, so the two prices add up exactly. [-0, +0] */
+void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
+                        int64_t adjustment);
+
+/* Divides a total evenly among the tickets of these places. Raises BADARG if it is out of range. */
+void party_spread_price(lua_State *L, struct places *places, int64_t total);
 
 /* Carries the paid prices over from `before` to `after` in a move, for events that have no price
  * function. */

@@ -16,6 +16,14 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
     return sum;
 }
 
+void price_set(lua_State *L, struct span id, int64_t price)
+{
+    struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
+    if (store_order(vm_store(L), id)->price != price) {
+        do_effect(L, &f);
+    }
+}
+
 int64_t price_excluding_places(const struct order *o)
 {
     return o->price - sum_prices(o->places, o->places_count);
@@ -160,9 +168,8 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
     price = price < least ? least : price;
     if (differs) {
         parts_rewrite(L, id, all, price);
-    } else if (price != before) {
-        struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
-        do_effect(L, &f);
+    } else {
+        price_set(L, id, price);
     }
     lua_settop(L, top);
 }
@@ -211,6 +218,35 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     lua_settop(L, top);
 }
 
+/* Removes from the order `part` the fixed charges that the order `id` goes on paying. */
+static void drop_shared_charges(lua_State *L, struct span id, struct span part)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    struct charges all, own = { .count = 0 };
+    charges_of_order(vm_store(L), o, &all);
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct charge *c = &all.list[i];
+        if (c->rate != 0 || c->per_ticket || charge_tickets(c, o->places, o->places_count) == 0) {
+            own.list[own.count++] = *c;
+        }
+    }
+    if (own.count < all.count) {
+        charges_save(L, part, &own);
+    }
+}
+
+void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
+                        int64_t adjustment)
+{
+    drop_shared_charges(L, id, part);
+    const struct order *o = store_order(vm_store(L), id);
+    int64_t price = o->price - price_adjustment(L, o) + adjustment;
+    price = price < 0 ? 0 : price;
+    price = price < total ? price : total;
+    price_set(L, id, price);
+    price_set(L, part, total - price);
+}
+
 /* Moves the price of up to `count` tickets from `from` to `to`, and removes those tickets from
  * `from`. Returns how many were removed. */
 static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
@@ -223,6 +259,21 @@ static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
         from->count -= count;
     }
     return count;
+}
+
+void party_spread_price(lua_State *L, struct places *places, int64_t total)
+{
+    if (total < 0 || total > PRICE_MAX) {
+        vm_rejectf(L, ERR_BADARG, "the price must be between 0 and %lld", PRICE_MAX);
+    }
+    struct place all = { .price = total };
+    for (uint32_t i = 0; i < places->count; i++) {
+        all.count += places->place[i].count;
+    }
+    for (uint32_t i = 0; i < places->count; i++) {
+        places->place[i].price = 0;
+        (void)take_share(&all, &places->place[i], places->place[i].count);
+    }
 }
 
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)

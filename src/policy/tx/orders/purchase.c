@@ -24,7 +24,7 @@ struct refundable purchase_value(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);
     uint64_t booked_ms = o->status == ORDER_BOOKED ? store_order_booked_ms(s, o) : 0;
-    return (struct refundable){ booked_ms, o->price, order_refund(s, o) };
+    return (struct refundable){ booked_ms, o->price - order_refund(s, o), order_account(s, o) };
 }
 
 /* Pushes and returns the places as a JSON list of {event=, seat=, ...}. [-0, +1] */
@@ -87,18 +87,18 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
     order_row_put(out, ORDER_REFUNDS, refund);
 }
 
-void purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
-                          const struct places *removed)
+int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
+                             const struct places *removed, bool refund_fees)
 {
     const struct order *o = store_order(vm_store(L), id);
-    struct refundable now = { 0 };
-    if (order_live(o)) {
-        now = purchase_value(L, o);
+    int64_t waived = refund_fees ? before->account.kept : 0;
+    int64_t surplus = waived - order_balance(o, &before->account);
+    if (before->booked_ms == 0 || surplus <= 0) {
+        return -waived;
     }
-    int64_t refund = before->refund - now.refund, kept = before->price - now.price - refund;
-    if (before->booked_ms == 0 || (refund == 0 && kept == 0)) {
-        return;
-    }
+    int64_t kept = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
+    kept = refund_fees || kept < 0 ? 0 : kept < surplus ? kept : surplus;
+    int64_t refund = surplus - kept;
     int top = lua_gettop(L);
     struct order_row row = { .number = { [REFUND_AT] = (int64_t)vm_of(L)->now_ms,
                                          [REFUND_KEPT] = kept,
@@ -112,4 +112,5 @@ void purchase_save_refund(lua_State *L, struct span id, const struct refundable 
     order_field_end(patch, start);
     fields_save(L, id, fields_built(L, patch), before->booked_ms);
     lua_settop(L, top);
+    return kept - waived;
 }

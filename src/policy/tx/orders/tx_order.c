@@ -6,6 +6,7 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
+#include "policy/tx/orders/order_money.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -96,10 +97,7 @@ static void clamp_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
     if (o != NULL && o->price < lowest_price(before)) {
-        struct effect f = {
-            .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = lowest_price(before)
-        };
-        do_effect(L, &f);
+        price_set(L, id, lowest_price(before));
     }
 }
 
@@ -125,12 +123,43 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
     return lost;
 }
 
-/* tx:finish(order, "released"|"cancelled"|"expired"[, seats]) ends the order, or removes only
- * `seats` from it, and returns the order. */
+struct finish_options {
+    bool refund_fees, owed;
+};
+
+static struct finish_options read_finish_options(lua_State *L, int index)
+{
+    static const char *const names[] = { "refund_fees", "owed", NULL };
+    struct finish_options options = { false, false };
+    if (!lua_isnil(L, index)) {
+        luaL_checktype(L, index, LUA_TTABLE);
+        lua_pushnil(L);
+        for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
+            *(i == 0 ? &options.refund_fees : &options.owed) = lua_toboolean(L, -1);
+        }
+    }
+    return options;
+}
+
+/* Reprices an order that has lost some of its places. Without a ledger a booking cannot have a
+ * balance, so it then costs at most `price`, which was paid. */
+static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
+                                 int64_t adjustment)
+{
+    party_reprice_remaining(L, id, before, adjustment);
+    const struct order *o = store_order(vm_store(L), id);
+    if (o->status == ORDER_BOOKED && o->price > price && !money_has_ledger(vm_store(L))) {
+        price_set(L, id, price);
+    }
+}
+
+/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=}]]) ends the
+ * order, or removes only `seats` from it, and returns the order. */
 static int do_finish(lua_State *L)
 {
     object_check_tx(L);
-    lua_settop(L, 4);
+    lua_settop(L, 5);
+    struct finish_options options = read_finish_options(L, 5);
     const struct order *o;
     struct span id = check_id(L, 2, &o);
     int how = order_status_parse(vm_check_span(L, 3, "the final status"));
@@ -155,12 +184,13 @@ static int do_finish(lua_State *L)
     do_effect(L, &f);
     clamp_price(L, id, price);
     if (before != NULL && order_live(store_order(vm_store(L), id))) {
-        party_reprice_remaining(L, id, before, adjustment);
+        reprice_after_finish(L, id, before, price, adjustment);
         removed = lost_places(L, id, before);
     }
-    purchase_save_refund(L, id, &value, p);
+    money_record_sale(L, id, purchase_save_refund(L, id, &value, p, options.refund_fees));
     (void)push_order(L, id);
     hooks_run(L, hook_for_status(how), lua_gettop(L), removed, 0);
+    money_refund_surplus(L, id, options.owed);
     return 1;
 }
 
@@ -193,24 +223,27 @@ static bool push_split_rejection(lua_State *L, struct span id)
     return false;
 }
 
-/* Moves the places `p` into a new order with the ID f->id2, and reprices both orders. */
+/* Moves the places `p` into a new order with the ID f->id2, and divides the price and the money. A
+ * hold is not a sale yet, so both of its parts are then repriced for their smaller parties. */
 static void divide_order(lua_State *L, struct effect *f, const struct places *p,
                          struct places *before)
 {
     purchase_save_booking_time(L, f->id);
     const struct order *o = store_order(vm_store(L), f->id);
-    int64_t adjustment = price_adjustment(L, o);
-    /* Exclude the charges, because each order gets its own. */
-    int64_t whole = o->price - price_excluding_places(o) + adjustment;
-    int64_t most = whole - lowest_price(whole);
-    int64_t price = parts_move_to_front(L, f->id, p);
+    bool held = o->status == ORDER_HELD;
+    int64_t total = o->price, adjustment = price_adjustment(L, o);
+    int64_t price = parts_move_to_front(L, f->id, p), most = total - lowest_price(total);
     f->places = p->place;
     f->places_count = p->count;
     f->price = price < most ? price : most;
     do_effect(L, f);
     notes_copy(L, f->id, f->id2);
-    party_reprice_remaining(L, f->id, before, adjustment + price - f->price);
-    party_reprice_remaining(L, f->id2, before, f->price - price);
+    party_divide_price(L, f->id, f->id2, total, adjustment);
+    for (int i = 0; held && i < 2; i++) {
+        struct span id = i == 0 ? f->id : f->id2;
+        party_reprice_remaining(L, id, before, price_adjustment(L, store_order(vm_store(L), id)));
+    }
+    money_divide(L, f->id, f->id2);
 }
 
 /* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns it. */
@@ -250,13 +283,14 @@ static int do_split(lua_State *L)
         hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
     }
+    money_refund_surplus(L, id, false);
     return 1;
 }
 
 static int tx_split(lua_State *L) { return hooks_atomic(L, do_split); }
 
 /* tx:amend(order, {metadata=, price=}) changes these fields and returns the order. */
-static int tx_amend(lua_State *L)
+static int do_amend(lua_State *L)
 {
     static const char *const names[] = { "metadata", "price", NULL };
     object_check_tx(L);
@@ -278,12 +312,18 @@ static int tx_amend(lua_State *L)
             }
         }
     }
+    int64_t price_before = o->price;
     if (f.set != 0) {
         purchase_save_booking_time(L, f.id);
         do_effect(L, &f);
     }
+    if (f.set & SET_PRICE) {
+        money_settle(L, f.id, price_before);
+    }
     return push_order(L, f.id);
 }
+
+static int tx_amend(lua_State *L) { return hooks_atomic(L, do_amend); }
 
 static int do_block(lua_State *L, enum effect_kind kind)
 {

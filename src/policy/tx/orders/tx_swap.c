@@ -13,6 +13,7 @@
 
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/order_changes.h"
+#include "policy/tx/orders/order_money.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
@@ -23,6 +24,7 @@ struct side {
     struct places *seats;   /* The seats that the order gives up, with their prices and types. */
     struct places *gains;   /* The seats that it receives, with the ticket types of `seats`. */
     struct quote old_quote; /* A quote for its seats before the swap. */
+    int64_t price;          /* The order's price before the swap. */
     int64_t extra_price;    /* The order's price minus the prices of its places. */
     int64_t adjustment;     /* The part of that difference which was set with tx:amend. */
 };
@@ -63,6 +65,7 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
         uint32_t type = side->seats->place[i].type;
         side->seats->type[i] = type != 0 ? store_name(vm_store(L), type) : span_make(NULL, 0);
     }
+    side->price = o->price;
     side->extra_price = price_excluding_places(o);
     side->adjustment = price_adjustment(L, o);
 }
@@ -318,9 +321,11 @@ static int do_swap(lua_State *L)
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), one.seats, 0);
     object_push_order(L, side_id(&two));
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), two.seats, 0);
+    money_settle(L, side_id(&one), one.price);
+    money_settle(L, side_id(&two), two.price);
     return 2;
 }
 
-/* A hook may reject the swap after it was applied. All effects are then undone, even if the script
- * catches the error. */
-int tx_swap(lua_State *L) { return hooks_atomic(L, do_swap); }
+/* A hook or the ledger may reject the swap after it was applied. All effects are then undone, even
+ * if the script catches the error. */
+int tx_swap(lua_State *L) { return money_atomic(L, do_swap); }

@@ -25,7 +25,10 @@ struct seat_request {
     struct effect f;
     struct ask ask;
     struct places *places;
+    struct payment_details payment;
     bool rules, priced;
+    bool has_price; /* The caller has set the price, as an import does. */
+    int64_t price;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_storage storage;
     struct charges charges; /* Valid only if `priced`. */
@@ -60,7 +63,7 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     rules_applicable(L, t->places, t->ask.verb, &judge, &price);
     t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
-    t->priced = price && t->ask.verb != VERB_CONFIRM;
+    t->priced = price && !t->has_price && t->ask.verb != VERB_CONFIRM;
     judge = judge && t->rules;
     if (!judge && !t->priced) {
         return;
@@ -179,15 +182,21 @@ enum take_field {
     TAKE_RULES,
     TAKE_OVERBOOK,
     TAKE_EVENT,
-    TAKE_LATE
+    TAKE_LATE,
+    TAKE_METHOD,
+    TAKE_REFERENCE,
+    TAKE_UNPAID,
+    TAKE_PRICE,
+    TAKE_BOOKED_AT
 };
 
 /* Reads the argument table of tx:take at stack index 2, and copies values to the indexes 3 (seats),
- * 4 (event), 5 (late), 6 (customer) and 7 (metadata). [-0, +0] */
+ * 4 (event), 5 (late), 6 (customer), 7 (metadata), 8 (method) and 9 (reference). [-0, +0] */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
-    static const char *const names[] = { "customer", "seats", "hold", "metadata", "rules",
-                                         "overbook", "event", "late", NULL };
+    static const char *const names[] = { "customer", "seats", "hold",      "metadata", "rules",
+                                         "overbook", "event", "late",      "method",   "reference",
+                                         "unpaid",   "price", "booked_at", NULL };
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:take")) >= 0; lua_pop(L, 1)) {
         switch ((enum take_field)i) {
@@ -209,6 +218,17 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
         case TAKE_SEATS: lua_copy(L, -1, 3); break;
         case TAKE_EVENT: lua_copy(L, -1, 4); break;
         case TAKE_LATE: lua_copy(L, -1, 5); break;
+        case TAKE_METHOD: t->payment.method = money_read_method(L, 8); break;
+        case TAKE_REFERENCE:
+            t->payment.reference = vm_check_span(L, -1, "reference");
+            lua_copy(L, -1, 9);
+            break;
+        case TAKE_UNPAID: t->payment.unpaid = lua_toboolean(L, -1); break;
+        case TAKE_PRICE:
+            t->has_price = true;
+            t->price = vm_check_integer(L, -1, "price");
+            break;
+        case TAKE_BOOKED_AT: t->payment.booked_ms = money_read_date(L); break;
         }
     }
 }
@@ -243,6 +263,7 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
  * confirmation, the expired order is at stack index 5. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
+    money_check_details(L, &t->payment, t->f.until_ms != 0);
     if (!t->f.late) {
         vm_new_order_id(vm_of(L), t->id);
         t->f.id = span_make(t->id, ORDER_ID_BYTES);
@@ -259,8 +280,33 @@ static void make_order(lua_State *L, struct seat_request *t)
         evaluate_and_price(L, t);
         code_effects_find(L, &t->ask, t->rules);
     }
+    if (t->has_price) {
+        party_spread_price(L, t->places, t->price);
+        t->f.price = t->price;
+    }
     set_places(L, t);
     apply_sale(L, t);
+    if (t->payment.booked_ms != 0) {
+        fields_save(L, t->f.id, SPAN_EMPTY, t->payment.booked_ms);
+    }
+}
+
+/* Runs the hook of an order that was just created or confirmed, and records the payment of a
+ * booking. */
+static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
+{
+    bool booked = t->f.until_ms == 0;
+    if (vm_of(L)->active.hooks) {
+        if (booked) {
+            money_begin_booking(L, t->f.id, &t->payment);
+        }
+        object_push_order(L, t->f.id);
+        hooks_run(L, hook, lua_gettop(L), NULL, 0);
+        lua_pop(L, 1);
+    }
+    if (booked) {
+        money_pay_booking(L, t->f.id, &t->payment);
+    }
 }
 
 /* Reads the places and sets the prices that apply if there is no price function: the original
@@ -288,7 +334,7 @@ static int do_take(lua_State *L)
     begin_take(&t);
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 7);
+    lua_settop(L, 9);
     read_take(L, &t, &hold);
     read_places(L, &t);
     set_hold(L, &t, &hold);
@@ -298,8 +344,8 @@ static int do_take(lua_State *L)
         check_customer(L, &t);
     }
     make_order(L, &t);
+    complete_order(L, &t, HOOK_TAKE);
     object_push_order(L, t.f.id);
-    hooks_run(L, HOOK_TAKE, lua_gettop(L), NULL, 0);
     return 1;
 }
 
@@ -311,26 +357,28 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
     t.f.customer = order->customer;
     t.f.text = order->metadata;
     t.places = order->places;
+    t.payment = order->payment;
     set_hold(L, &t, &order->hold);
     make_order(L, &t);
-    if (vm_of(L)->active.hooks) {
-        object_push_order(L, t.f.id);
-        hooks_run(L, HOOK_TAKE, lua_gettop(L), NULL, 0);
-    }
+    complete_order(L, &t, HOOK_TAKE);
     memcpy(id, t.id, ORDER_ID_BYTES);
     lua_settop(L, top);
 }
 
 /* ---- confirm and reseat ------------------------------------------------------------------ */
 
-/* Reads the optional last argument {rules=, metadata=, overbook=}. Pushes the metadata string or
- * nil, to keep it alive in case a rule clears the table. [-0, +1] */
+/* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
+ * {method=, reference=, unpaid=}. Pushes the three strings or nil, to keep them alive in case a
+ * rule clears the table. [-0, +3] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
-    static const char *const names[] = { "rules", "metadata", "overbook", NULL };
+    static const char *const reseat_names[] = { "rules", "metadata", "overbook", NULL };
+    static const char *const confirm_names[] = { "rules",     "metadata", "overbook", "method",
+                                                 "reference", "unpaid",   NULL };
+    const char *const *names = t->f.kind == EFFECT_CONFIRM ? confirm_names : reseat_names;
     t->rules = true;
-    lua_pushnil(L);
-    int text = lua_gettop(L);
+    int text = lua_gettop(L) + 1;
+    lua_settop(L, text + 2);
     if (lua_isnoneornil(L, index)) {
         return;
     }
@@ -342,8 +390,15 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
         } else if (i == 1) {
             t->f.text = vm_check_json(L, -1, "metadata");
             lua_copy(L, -1, text);
-        } else {
+        } else if (i == 2) {
             t->f.overbook = lua_toboolean(L, -1);
+        } else if (i == 3) {
+            t->payment.method = money_read_method(L, text + 1);
+        } else if (i == 4) {
+            t->payment.reference = vm_check_span(L, -1, "reference");
+            lua_copy(L, -1, text + 2);
+        } else {
+            t->payment.unpaid = lua_toboolean(L, -1);
         }
     }
 }
@@ -355,7 +410,7 @@ static void copy_order_id(struct seat_request *t, const struct order *o)
     t->f.id = span_make(t->old_id, order_id(o).len);
 }
 
-/* tx:confirm(order[, {metadata=, rules=}]) turns a hold into a booking and returns it. */
+/* tx:confirm(order[, options]) turns a hold into a booking and returns it. */
 static int do_confirm(lua_State *L)
 {
     struct seat_request t;
@@ -364,6 +419,7 @@ static int do_confirm(lua_State *L)
     lua_settop(L, 3);
     const struct order *o = object_order(L, 2);
     read_options(L, 3, &t, "tx:confirm");
+    money_check_details(L, &t.payment, false);
     copy_order_id(&t, o);
     code_effects_confirm(L, t.f.id, t.f.text, t.rules);
     o = object_order(L, 2);
@@ -393,8 +449,8 @@ static int do_confirm(lua_State *L)
         };
         do_effect(L, &amend);
     }
+    complete_order(L, &t, HOOK_CONFIRM);
     object_push_order(L, t.f.id);
-    hooks_run(L, HOOK_CONFIRM, lua_gettop(L), NULL, 0);
     return 1;
 }
 
@@ -472,7 +528,8 @@ static int do_reseat(lua_State *L)
     if (t.rules) {
         reject_new_guests(L, t.places, o);
     }
-    t.f.price = o->price;
+    int64_t price_before = o->price;
+    t.f.price = price_before;
     const struct places *before = places_of_order(L, o);
     int64_t adjustment = adjustment_to_keep(L, o, before);
     party_keep_prices(L, t.places, before);
@@ -498,6 +555,7 @@ static int do_reseat(lua_State *L)
     if (t.priced && adjustment != 0) {
         restore_adjustment(L, &t, adjustment);
     }
+    money_settle(L, t.f.id, price_before);
     return 1;
 }
 
@@ -642,7 +700,7 @@ static int tx_judge(lua_State *L)
  * script catches an error. */
 static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
 static int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }
-static int tx_reseat(lua_State *L) { return hooks_atomic(L, do_reseat); }
+static int tx_reseat(lua_State *L) { return money_atomic(L, do_reseat); }
 
 const luaL_Reg tx_write_methods[] = {
     { "take", tx_take }, { "confirm", tx_confirm }, { "reseat", tx_reseat }, { "swap", tx_swap },

@@ -1,0 +1,53 @@
+--- The response types for payments and the ledger.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+
+section "Payments"
+
+alias("LedgerKind", "'sale'|'payment'|'refund_owed'|'refund'|'transfer_out'|'transfer_in'",
+    "The kind of a ledger entry. Only `payment` and `refund` are money that the venue received or paid out.")
+
+object("LedgerEntry", "An entry of the ledger. It never changes and contains no personal data.", {
+    { "entry", "integer", "The entry's number. Entries are numbered from 1 without gaps." },
+    { "kind", "LedgerKind", "What the entry records." },
+    { "at", "time", "When it happened. For an imported booking, this is the original booking time." },
+    { "recorded_at", "time", "When the entry was written." },
+    { "order", "string", "The order's ID." },
+    { "event?", "string", "The ID of the order's first event." },
+    { "amount", "money", "The amount paid, refunded or transferred. It is 0 for a `sale`." },
+    { "currency?", "string", "The ISO 4217 code." },
+    { "method?", "string", "The payment method. It is `elsewhere` if the client gave no payment details." },
+    { "reference?", "string", "The provider's ID of the payment or refund, or a receipt number." },
+    { "user?", "string", "The user who caused the entry. It is absent for a guest and for the node itself." },
+    { "payment?", "integer", "For a refund or transfer, the entry of the payment that it returns or moves." },
+    { "payment_reference?", "string", "The reference of that payment." },
+    { "other_order?", "string", "For a transfer, the other order." },
+    { "sold", "money", "The change in sales, including charges. It is negative for a cancellation." },
+    { "lines?", "SaleLine[]", "The tickets that were sold or cancelled." },
+    { "paid", "money", "The order's `paid` after this entry." },
+    { "refund_owed", "money", "The order's `refund_owed` after this entry." },
+    { "index?", "integer", "The log index of the state that a webhook message shows." },
+})
+
+object("SaleLine", "A change in the booked tickets of one event, category and ticket type.", {
+    { "event", "string", "The event's ID." },
+    { "category?", "string", "The price category." },
+    { "type?", "string", "The ticket type." },
+    { "count", "integer", "The number of tickets. It is negative for a cancellation." },
+    { "amount", "money", "Their price without charges. It is negative for a cancellation." },
+})
+
+alias("LedgerEntries", "(LedgerEntry|More)[]", "A list of ledger entries.")
+
+object("Account", "The totals of an order that has been deleted.", {
+    { "order", "string", "The order's ID." },
+    { "paid", "money", "The amount that the venue keeps." },
+    { "refund_owed", "money", "The refunds that are owed and have not been made." },
+    { "currency?", "string", "The ISO 4217 code." },
+    { "already?", "boolean", "True if a refund with this reference was already recorded." },
+    declare.INDEX,
+})
+
+alias("Refunded", "Order|Account", "The order, or only its totals if it has been deleted.")
+
+return true

@@ -1,0 +1,60 @@
+/* Renders ledger entries as JSON, for responses, hooks and webhooks. */
+#include "base/json.h"
+#include "policy/response/response_json.h"
+#include "store/ledger/ledger.h"
+
+static void field_unless_empty(struct buf *out, const char *key, struct span text)
+{
+    if (text.len > 0) {
+        json_field_string(out, key, text);
+    }
+}
+
+static void put_lines(struct buf *out, struct ledger_entry *entry)
+{
+    struct ledger_line line;
+    json_put_key(out, "lines");
+    buf_put_u8(out, '[');
+    while (ledger_next_line(entry, &line)) {
+        json_put_comma(out);
+        buf_put_u8(out, '{');
+        json_field_string(out, "event", line.event);
+        field_unless_empty(out, "category", line.category);
+        field_unless_empty(out, "type", line.type);
+        json_field_int(out, "count", line.count);
+        json_field_int(out, "amount", line.amount);
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, ']');
+}
+
+void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial)
+{
+    struct ledger_entry entry, payment;
+    ledger_read(s, serial, &entry);
+    buf_put_u8(out, '{');
+    json_field_int(out, "entry", serial);
+    json_field_string(out, "kind", span_of(ledger_kind_name(entry.kind)));
+    json_field_int(out, "at", (int64_t)entry.time_ms);
+    json_field_int(out, "recorded_at", (int64_t)entry.recorded_ms);
+    json_field_string(out, "order", entry.order);
+    field_unless_empty(out, "event", entry.event);
+    json_field_int(out, "amount", entry.amount);
+    field_unless_empty(out, "currency", entry.currency);
+    field_unless_empty(out, "method", entry.method);
+    field_unless_empty(out, "reference", entry.reference);
+    field_unless_empty(out, "user", entry.user);
+    if (entry.payment != 0 && entry.payment != serial) {
+        ledger_read(s, entry.payment, &payment);
+        json_field_int(out, "payment", entry.payment);
+        field_unless_empty(out, "payment_reference", payment.reference);
+    }
+    field_unless_empty(out, "other_order", entry.other_order);
+    json_field_int(out, "sold", entry.sold);
+    if (entry.lines.len > 0) {
+        put_lines(out, &entry);
+    }
+    json_field_int(out, "paid", entry.account.paid);
+    json_field_int(out, "refund_owed", entry.account.owed);
+    buf_put_u8(out, '}');
+}

@@ -1,0 +1,283 @@
+/* Decides which ledger entries a change to an order needs. The store enforces the limits. */
+#include "policy/tx/orders/order_money.h"
+
+#include <stdlib.h>
+
+#include "policy/rules/rules.h"
+#include "policy/vm/vm_values.h"
+
+#define METHOD_COMPLIMENTARY "comp"
+
+static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
+
+void money_need_ledger(lua_State *L)
+{
+    if (!money_has_ledger(vm_store(L))) {
+        vm_rejectf(L, ERR_CONFLICT,
+                   "payments cannot be recorded while a node runs an older version");
+    }
+}
+
+struct span money_read_method(lua_State *L, int anchor)
+{
+    struct span method = vm_check_span(L, -1, "method");
+    if (method.len == 0) {
+        vm_rejectf(L, ERR_BADARG, "the payment method is empty");
+    }
+    lua_copy(L, -1, anchor);
+    return method;
+}
+
+uint64_t money_read_date(lua_State *L)
+{
+    lua_Integer ms = vm_check_integer(L, -1, "booked_at");
+    if (ms <= 0) {
+        vm_rejectf(L, ERR_BADARG, "the booking time must be after 1970");
+    }
+    return (uint64_t)ms;
+}
+
+void money_check_details(lua_State *L, const struct payment_details *d, bool held)
+{
+    bool paid = d->method.len > 0 || d->reference.len > 0;
+    if (!paid && !d->unpaid && d->booked_ms == 0) {
+        return;
+    }
+    if (held) {
+        vm_rejectf(L, ERR_BADARG, "payment details belong to a booking, not to a hold");
+    }
+    if (paid && d->unpaid) {
+        vm_rejectf(L, ERR_BADARG, "an unpaid booking cannot have a payment method or reference");
+    }
+    if (paid && d->method.len == 0) {
+        vm_rejectf(L, ERR_BADARG, "a payment reference needs a payment method");
+    }
+    money_need_ledger(L);
+    struct error e = { 0 };
+    if (ledger_check_details(vm_store(L), d->method, d->reference, d->booked_ms, &e) != 0) {
+        vm_reject(L, &e);
+    }
+}
+
+static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest; }
+
+struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
+{
+    const struct policy *p = vm_of(L);
+    bool named = p->user != NULL && !p->with_codes && !is_guest(p);
+    return (struct effect){ .kind = EFFECT_LEDGER,
+                            .code = (int)kind,
+                            .id = id,
+                            .user = named ? p->user->name : SPAN_EMPTY };
+}
+
+void money_record(lua_State *L, const struct effect *f) { do_effect(L, f); }
+
+/* ---- New bookings ---- */
+
+void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details)
+{
+    if (money_has_ledger(vm_store(L))) {
+        struct effect f = money_effect(L, id, LEDGER_SALE);
+        f.time_ms = details->booked_ms;
+        do_effect(L, &f);
+    }
+}
+
+void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
+{
+    struct store *s = vm_store(L);
+    const struct order *o = store_order(s, id);
+    if (o == NULL || o->status != ORDER_BOOKED || !money_has_ledger(s)) {
+        return;
+    }
+    bool paid = !details->unpaid && !is_guest(vm_of(L));
+    int64_t balance = o->price;
+    if (ledger_newest(s, id) != 0) {
+        struct ledger_account account = order_account(s, o);
+        balance = order_balance(o, &account);
+    }
+    struct effect f = money_effect(L, id, paid && balance > 0 ? LEDGER_PAYMENT : LEDGER_SALE);
+    f.time_ms = details->booked_ms;
+    f.elsewhere = paid && details->method.len == 0;
+    if (f.code == LEDGER_PAYMENT) {
+        f.price = balance;
+        f.method = details->method;
+        f.text = details->reference;
+    }
+    money_record(L, &f);
+    if (balance < 0) {
+        money_refund_surplus(L, id, false);
+    }
+}
+
+/* ---- Changes ---- */
+
+/* Returns the order if it has ledger entries, and NULL otherwise. */
+static const struct order *order_in_ledger(const struct store *s, struct span id)
+{
+    const struct order *o = store_order(s, id);
+    return o != NULL && ledger_newest(s, id) != 0 ? o : NULL;
+}
+
+void money_record_sale(lua_State *L, struct span id, int64_t kept)
+{
+    const struct order *o = order_in_ledger(vm_store(L), id);
+    if (o != NULL) {
+        struct effect f = money_effect(L, id, LEDGER_SALE);
+        f.kept = kept;
+        f.elsewhere = order_account(vm_store(L), o).elsewhere;
+        do_effect(L, &f);
+    }
+}
+
+static int newest_payment_first(const void *a, const void *b)
+{
+    const struct numbered_share *x = a, *y = b;
+    return (x->payment < y->payment) - (x->payment > y->payment);
+}
+
+/* Returns the share of `payment`, which is appended if the list lacks it. */
+static struct payment_share *share_of(struct payment_shares *shares, uint32_t payment)
+{
+    for (uint32_t i = shares->count; i-- > 0;) {
+        if (shares->list[i].payment == payment) {
+            return &shares->list[i].share;
+        }
+    }
+    shares->list[shares->count] = (struct numbered_share){ .payment = payment };
+    return &shares->list[shares->count++].share;
+}
+
+struct payment_shares *money_shares(lua_State *L, uint32_t newest)
+{
+    const struct store *s = vm_store(L);
+    struct ledger_entry entry;
+    size_t most = 0;
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        most += entry.payment != 0;
+    }
+    struct payment_shares *shares =
+        lua_newuserdatauv(L, sizeof *shares + most * sizeof shares->list[0], 0);
+    shares->count = 0;
+    /* An entry's effect on a share is its account minus the account of the entry before it. */
+    struct payment_share *later = NULL;
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        if (later != NULL) {
+            later->paid -= entry.account.paid;
+            later->owed -= entry.account.owed;
+        }
+        later = entry.payment != 0 ? share_of(shares, entry.payment) : NULL;
+        if (later != NULL) {
+            later->paid += entry.account.paid;
+            later->owed += entry.account.owed;
+        }
+    }
+    qsort(shares->list, shares->count, sizeof shares->list[0], newest_payment_first);
+    return shares;
+}
+
+/* Returns how much more the order has paid than it costs, which may be negative. */
+static int64_t surplus_of(const struct store *s, struct span id)
+{
+    const struct order *o = order_in_ledger(s, id);
+    if (o == NULL) {
+        return 0;
+    }
+    struct ledger_account account = order_account(s, o);
+    return smaller(-order_balance(o, &account), account.paid);
+}
+
+/* Sets the method of `f` to that of the payment that it names, and returns the payment's reference.
+ * The strings are copied to the stack, because effects can move the ledger in memory. [-0, +2] */
+static struct span copy_method(lua_State *L, struct effect *f)
+{
+    struct ledger_entry payment;
+    ledger_read(vm_store(L), f->number, &payment);
+    vm_push_span(L, payment.method);
+    vm_push_span(L, payment.reference);
+    f->method = vm_to_span(L, -2);
+    return vm_to_span(L, -1);
+}
+
+void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
+{
+    struct store *s = vm_store(L);
+    if (surplus_of(s, id) <= 0) {
+        return;
+    }
+    int top = lua_gettop(L);
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    for (uint32_t i = 0; i < shares->count; i++) {
+        if (shares->list[i].share.paid == 0) {
+            continue;
+        }
+        /* Read the amounts again, because the hook of the previous refund may have changed them. */
+        struct effect f = money_effect(L, id, LEDGER_REFUND_OWED);
+        f.number = shares->list[i].payment;
+        struct payment_share share = ledger_share(s, ledger_newest(s, id), f.number);
+        f.price = smaller(surplus_of(s, id), share.paid);
+        if (f.price <= 0) {
+            continue;
+        }
+        (void)copy_method(L, &f);
+        /* A refund that is made would settle the owed one first, so this one joins it. */
+        if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
+                                (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
+            f.code = LEDGER_REFUND;
+        }
+        money_record(L, &f);
+        lua_settop(L, top + 1);
+    }
+    lua_settop(L, top);
+}
+
+void money_settle(lua_State *L, struct span id, int64_t price_before)
+{
+    struct store *s = vm_store(L);
+    const struct order *o = order_in_ledger(s, id);
+    if (o == NULL) {
+        return;
+    }
+    struct ledger_account account = order_account(s, o);
+    int64_t rise = smaller(o->price - price_before, order_balance(o, &account));
+    struct effect f = money_effect(L, id, LEDGER_SALE);
+    f.elsewhere = account.elsewhere;
+    if (account.elsewhere && o->status == ORDER_BOOKED && rise > 0) {
+        f.code = LEDGER_PAYMENT;
+        f.price = rise;
+    }
+    money_record(L, &f);
+    money_refund_surplus(L, id, false);
+}
+
+void money_divide(lua_State *L, struct span id, struct span part)
+{
+    struct store *s = vm_store(L);
+    const struct order *o = order_in_ledger(s, id);
+    if (o == NULL) {
+        return;
+    }
+    int top = lua_gettop(L);
+    struct effect sale = money_effect(L, part, LEDGER_SALE);
+    sale.elsewhere = order_account(s, o).elsewhere;
+    money_record_sale(L, id, 0);
+    do_effect(L, &sale);
+    int64_t left = smaller(surplus_of(s, id), store_order(s, part)->price);
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    for (uint32_t i = 0; i < shares->count && left > 0; i++) {
+        struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
+        f.id2 = part;
+        f.number = shares->list[i].payment;
+        f.price = smaller(left, shares->list[i].share.paid);
+        if (f.price > 0) {
+            f.text = copy_method(L, &f);
+            do_effect(L, &f);
+            left -= f.price;
+            lua_settop(L, top + 1);
+        }
+    }
+    lua_settop(L, top);
+}

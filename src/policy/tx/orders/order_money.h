@@ -1,0 +1,77 @@
+/* Keeps the ledger in step with the `tx` methods that change orders.
+ *
+ * A method changes the order, runs its hooks, and then calls money_settle(). A hook therefore sees
+ * the difference as a positive or negative balance, and may pay or refund it itself. Below feature
+ * level 3 there is no ledger, and nothing is recorded. */
+#ifndef USHER_POLICY_ORDER_MONEY_H
+#define USHER_POLICY_ORDER_MONEY_H
+
+#include "policy/vm/vm.h"
+#include "store/ledger/ledger.h"
+
+/* How a new booking is paid. If it is all zero, a guest's booking is unpaid and any other is paid
+ * elsewhere. */
+struct payment_details {
+    struct span method, reference;
+    uint64_t booked_ms; /* The original booking time of an imported order, or 0. */
+    bool unpaid;
+};
+
+static inline bool money_has_ledger(const struct store *s)
+{
+    return store_feature_level(s) >= LEVEL_ORDERS_AND_PLUGINS;
+}
+/* Raises CONFLICT below feature level 3. */
+void money_need_ledger(lua_State *L);
+/* Returns the payment method on top of the stack, and copies it to index `anchor` to keep it alive.
+ */
+struct span money_read_method(lua_State *L, int anchor);
+/* Returns the booking time of an import, which is on top of the stack. */
+uint64_t money_read_date(lua_State *L);
+/* Raises an error if the details contradict each other or cannot be recorded. */
+void money_check_details(lua_State *L, const struct payment_details *details, bool held);
+
+/* Returns an EFFECT_LEDGER of this kind for the order, with the current user filled in. */
+struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind);
+/* Applies an EFFECT_LEDGER, and runs the `pay` or `refund` hook if it is one of these. */
+void money_record(lua_State *L, const struct effect *f);
+
+/* Records the sale of an order that has just been booked. If there are hooks, call it before them
+ * so that they see the balance. money_pay_booking() follows in any case. */
+void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details);
+void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details);
+/* Records the order's changed tickets and price. `kept` is the amount of non-refundable charges
+ * that a cancellation retains, or is negative to give up those of earlier cancellations. */
+void money_record_sale(lua_State *L, struct span id, int64_t kept);
+/* Divides the money between an order and the order `part` that was split off it. The original order
+ * keeps as much as it costs. */
+void money_divide(lua_State *L, struct span id, struct span part);
+
+/* Records the order's sale, and refunds whatever was paid beyond its price. The refund counts as
+ * made if the payment was made elsewhere or was complimentary, and is otherwise owed.
+ *
+ * If the client handles the order's money itself, a rise above `price_before` counts as paid
+ * elsewhere. Pass PRICE_MAX to leave any rise as a balance. */
+void money_settle(lua_State *L, struct span id, int64_t price_before);
+/* Refunds whatever was paid beyond the order's price. With `always_owed`, a refund of a payment
+ * that was made elsewhere is owed too. */
+void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
+
+/* What an order has of each payment, newest payment first. */
+struct payment_shares {
+    uint32_t count;
+    struct numbered_share {
+        uint32_t payment;
+        struct payment_share share;
+    } list[];
+};
+/* Returns the shares of the order whose newest entry is `newest`. [-0, +1] */
+struct payment_shares *money_shares(lua_State *L, uint32_t newest);
+
+/* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
+ * it does so without hooks too, because the ledger can reject a change that has been applied. */
+int money_atomic(lua_State *L, lua_CFunction f);
+/* Pushes the ledger entry with this serial as a table (tx_ledger.c). [-0, +1] */
+void money_push_entry(lua_State *L, uint32_t serial);
+
+#endif

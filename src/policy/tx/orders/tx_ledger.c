@@ -1,0 +1,362 @@
+/* Implements tx:pay, tx:refund, tx:ledger and tx:ledger_page. */
+#include <lauxlib.h>
+
+#include "policy/response/response_json.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/order_money.h"
+#include "policy/tx/tx.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+#define LEDGER_PAGE_MAX 1000 /* The most entries in one page of tx:ledger_page. */
+
+void money_push_entry(lua_State *L, uint32_t serial)
+{
+    struct buf *json = &vm_of(L)->scratch;
+    buf_clear(json);
+    render_ledger_entry(json, vm_store(L), serial);
+    vm_push_span(L, fields_built(L, json));
+    lua_json_decode(L, vm_to_span(L, -1));
+    lua_remove(L, -2);
+}
+
+/* ---- Paying and refunding ---- */
+
+/* The arguments of tx:pay or tx:refund. The strings are kept alive on the stack. */
+struct money_request {
+    struct span id, method, reference;
+    int64_t amount; /* 0 if it was not given. */
+    uint32_t payment;
+    bool owed;
+};
+
+/* Returns the ID of the order at stack index 2. The order may have been dropped if the ledger has
+ * entries for it. */
+static struct span check_order_id(lua_State *L)
+{
+    if (lua_type(L, 2) != LUA_TSTRING) {
+        vm_push_span(L, order_id(object_order(L, 2)));
+        lua_replace(L, 2);
+    } else if (ledger_newest(vm_store(L), vm_to_span(L, 2)) == 0) {
+        (void)object_order(L, 2);
+    }
+    return vm_to_span(L, 2);
+}
+
+static uint32_t check_serial(lua_State *L, int index, const char *what)
+{
+    lua_Integer serial = vm_check_integer(L, index, what);
+    if (serial < 0 || serial > UINT32_MAX) {
+        vm_rejectf(L, ERR_BADARG, "%s must be the number of a ledger entry", what);
+    }
+    return (uint32_t)serial;
+}
+
+/* Reads the arguments (order, options). `names` lists the
+ * allowed options. Leaves five values on the stack. */
+static void read_request(lua_State *L, const char *const *names, const char *what,
+                         struct money_request *r)
+{
+    object_check_tx(L);
+    lua_settop(L, 3);
+    lua_settop(L, 5);
+    *r = (struct money_request){ .id = check_order_id(L) };
+    money_need_ledger(L);
+    if (!lua_isnil(L, 3)) {
+        luaL_checktype(L, 3, LUA_TTABLE);
+        lua_pushnil(L);
+        for (int i; (i = vm_fields_next(L, 3, names, what)) >= 0; lua_pop(L, 1)) {
+            if (i == 0) {
+                r->amount = vm_check_integer(L, -1, "amount");
+                if (r->amount <= 0 || r->amount > PRICE_MAX) {
+                    vm_rejectf(L, ERR_BADARG, "the amount must be between 1 and %lld", PRICE_MAX);
+                }
+            } else if (i <= 2) {
+                *(i == 1 ? &r->method : &r->reference) = vm_check_span(L, -1, names[i]);
+                lua_copy(L, -1, 3 + i);
+            } else if (i == 3) {
+                r->owed = lua_toboolean(L, -1);
+            } else if ((r->payment = check_serial(L, -1, "payment")) == 0) {
+                vm_rejectf(L, ERR_BADARG, "payment must be the number of a ledger entry");
+            }
+        }
+    }
+}
+
+/* Marks a live order as changed, for clients that follow changes. For an order from before feature
+ * level 3, this also records its original payment. */
+static void begin_change(lua_State *L, struct span id)
+{
+    const struct order *o = store_order(vm_store(L), id);
+    if (o != NULL && order_live(o)) {
+        struct effect touch = { .kind = EFFECT_AMEND, .id = id };
+        do_effect(L, &touch);
+    }
+}
+
+/* Returns the serial of the order's newest entry of this kind that has the request's reference, or
+ * 0. A payment is also found if the order received it by a transfer. */
+static uint32_t find_reference(lua_State *L, const struct money_request *r, enum ledger_kind kind)
+{
+    struct ledger_entry entry;
+    uint32_t serial = r->reference.len > 0 ? ledger_newest(vm_store(L), r->id) : 0;
+    for (; serial != 0; serial = entry.previous) {
+        ledger_read(vm_store(L), serial, &entry);
+        if ((entry.kind == kind || (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN)) &&
+            span_eq(entry.reference, r->reference) &&
+            (r->method.len == 0 || span_eq(entry.method, r->method))) {
+            return kind == LEDGER_PAYMENT ? entry.payment : serial;
+        }
+    }
+    return 0;
+}
+
+/* Pushes the results of tx:pay and tx:refund: the order, or nil if it was dropped, and the entry.
+ */
+static int push_results(lua_State *L, struct span id, uint32_t serial, bool already)
+{
+    if (store_order(vm_store(L), id) != NULL) {
+        object_push_order(L, id);
+    } else {
+        lua_pushnil(L);
+    }
+    money_push_entry(L, serial);
+    if (already) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -2, "already");
+    }
+    return 2;
+}
+
+/* tx:pay(order, {method=, amount=, reference=}) records a payment, by default of the balance. Any
+ * amount beyond the balance becomes a refund. */
+static int do_pay(lua_State *L)
+{
+    static const char *const names[] = { "amount", "method", "reference", NULL };
+    struct store *s = vm_store(L);
+    struct money_request r;
+    read_request(L, names, "tx:pay", &r);
+    if (r.method.len == 0) {
+        vm_rejectf(L, ERR_BADARG, "a payment needs a method, such as cash or card");
+    }
+    const struct order *o = object_order(L, 2);
+    uint32_t serial = find_reference(L, &r, LEDGER_PAYMENT);
+    if (serial != 0) {
+        struct ledger_entry first;
+        ledger_read(s, serial, &first);
+        if (r.amount != 0 && r.amount != first.amount) {
+            vm_rejectf(L, ERR_CONFLICT, "this reference is already recorded with the amount %lld",
+                       (long long)first.amount);
+        }
+        return push_results(L, r.id, serial, true);
+    }
+    struct ledger_account account = order_account(s, o);
+    struct effect f = money_effect(L, r.id, LEDGER_PAYMENT);
+    f.price = r.amount != 0 ? r.amount : order_balance(o, &account);
+    f.method = r.method;
+    f.text = r.reference;
+    f.elsewhere = account.elsewhere && span_is(r.method, LEDGER_ELSEWHERE);
+    if (f.price <= 0) {
+        vm_rejectf(L, ERR_CONFLICT, "order %.*s has no balance to pay", SPAN_ARG(r.id));
+    }
+    begin_change(L, r.id);
+    serial = ledger_count(s) + 1;
+    money_record(L, &f);
+    money_refund_surplus(L, r.id, true);
+    return push_results(L, r.id, serial, false);
+}
+
+/* Returns the totals of the payments that the request may refund. */
+static struct payment_share sum_shares(const struct payment_shares *shares, uint32_t payment)
+{
+    struct payment_share sum = { 0 };
+    for (uint32_t i = 0; i < shares->count; i++) {
+        if (payment == 0 || shares->list[i].payment == payment) {
+            sum.paid += shares->list[i].share.paid;
+            sum.owed += shares->list[i].share.owed;
+        }
+    }
+    return sum;
+}
+
+/* Sets the default amount of a refund, and raises CONFLICT if the payments do not cover it. Returns
+ * the part of the amount that settles owed refunds. */
+static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
+{
+    int64_t owed = r->owed ? 0 : sum.owed;
+    if (r->amount == 0 && owed == 0) {
+        struct error e = { 0 };
+        (void)error_set(&e, r->owed ? ERR_BADARG : ERR_CONFLICT,
+                        r->owed ? "an owed refund needs an amount" : "no refund is owed");
+        error_hint(&e, "give the amount to refund, which can be at most %lld", (long long)sum.paid);
+        vm_reject(L, &e);
+    }
+    r->amount = r->amount != 0 ? r->amount : owed;
+    if (r->amount > sum.paid + owed) {
+        vm_rejectf(L, ERR_CONFLICT, "at most %lld can be refunded for %s, not %lld",
+                   (long long)(sum.paid + owed), r->payment != 0 ? "this payment" : "this order",
+                   (long long)r->amount);
+    }
+    return r->amount < owed ? r->amount : owed;
+}
+
+/* Removes up to `available` from *left, and returns how much it removed. */
+static int64_t take_amount(int64_t *left, int64_t available)
+{
+    int64_t amount = *left < available ? *left : available;
+    *left -= amount;
+    return amount;
+}
+
+/* tx:refund(order, {amount=, method=, reference=, owed=, payment=}) records a refund, by default of
+ * the amount that is owed. It writes one entry for each payment that it returns, newest first. */
+static int do_refund(lua_State *L)
+{
+    static const char *const names[] = { "amount", "method", "reference", "owed", "payment", NULL };
+    struct store *s = vm_store(L);
+    struct money_request r;
+    read_request(L, names, "tx:refund", &r);
+    enum ledger_kind kind = r.owed ? LEDGER_REFUND_OWED : LEDGER_REFUND;
+    uint32_t serial = find_reference(L, &r, kind);
+    if (serial != 0) {
+        return push_results(L, r.id, serial, true);
+    }
+    begin_change(L, r.id);
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, r.id));
+    int64_t owed = check_refund(L, &r, sum_shares(shares, r.payment)), rest = r.amount - owed;
+    for (uint32_t i = 0; i < shares->count; i++) {
+        const struct numbered_share *one = &shares->list[i];
+        if (r.payment != 0 && one->payment != r.payment) {
+            continue;
+        }
+        struct effect f = money_effect(L, r.id, kind);
+        f.number = one->payment;
+        f.price = take_amount(&owed, one->share.owed) + take_amount(&rest, one->share.paid);
+        if (f.price > 0) {
+            struct ledger_entry payment;
+            ledger_read(s, one->payment, &payment);
+            vm_push_span(L, r.method.len > 0 ? r.method : payment.method);
+            f.method = vm_to_span(L, -1);
+            f.text = r.reference;
+            serial = ledger_count(s) + 1;
+            money_record(L, &f);
+            lua_pop(L, 1);
+        }
+    }
+    return push_results(L, r.id, serial, false);
+}
+
+int money_atomic(lua_State *L, lua_CFunction f)
+{
+    struct store *s = vm_store(L);
+    if (vm_of(L)->read_only) {
+        return luaL_error(L, "this command is read-only and cannot change anything");
+    }
+    size_t mark = store_tx_mark(s);
+    lua_pushcfunction(L, f);
+    lua_insert(L, 1);
+    if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
+        store_tx_undo_to(s, mark);
+        return lua_error(L);
+    }
+    return lua_gettop(L);
+}
+
+static int tx_pay(lua_State *L) { return money_atomic(L, do_pay); }
+static int tx_refund(lua_State *L) { return money_atomic(L, do_refund); }
+
+/* ---- Reading ---- */
+
+/* tx:ledger(order) returns the order's entries, oldest first. */
+static int tx_ledger(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, 2);
+    const struct store *s = vm_store(L);
+    uint32_t newest = ledger_newest(s, check_order_id(L));
+    struct ledger_entry entry;
+    lua_Integer count = 0;
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous, count++) {
+        ledger_read(s, serial, &entry);
+    }
+    lua_createtable(L, (int)count, 0);
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        money_push_entry(L, serial);
+        lua_rawseti(L, -2, count--);
+    }
+    lua_json_mark_list(L);
+    return 1;
+}
+
+/* The arguments of tx:ledger_page. */
+struct page_request {
+    uint64_t from_ms, until_ms;
+    lua_Integer limit;
+    uint32_t after;
+    bool owed;
+};
+
+/* Returns the serial of the next entry that the page lists, or 0. */
+static uint32_t next_listed(const struct store *s, const struct page_request *r, uint32_t after)
+{
+    struct ledger_entry entry;
+    if (!r->owed) {
+        return ledger_next_in_period(s, after, r->from_ms, r->until_ms, &entry) ? entry.serial : 0;
+    }
+    while ((after = ledger_next_owing(s, after)) != 0) {
+        ledger_read(s, after, &entry);
+        if (entry.time_ms >= r->from_ms && entry.time_ms < r->until_ms) {
+            break;
+        }
+    }
+    return after;
+}
+
+/* tx:ledger_page{from=, to=, after=, limit=, owed=} returns a list of entries, and the `after` of
+ * the next page if there is one. */
+static int tx_ledger_page(lua_State *L)
+{
+    static const char *const names[] = { "from", "to", "limit", "after", "owed", NULL };
+    struct page_request r = { .until_ms = UINT64_MAX, .limit = 100 };
+    object_check_tx(L);
+    luaL_checktype(L, 2, LUA_TTABLE);
+    lua_settop(L, 2);
+    lua_pushnil(L);
+    for (int i; (i = vm_fields_next(L, 2, names, "tx:ledger_page")) >= 0; lua_pop(L, 1)) {
+        if (i <= 1) {
+            lua_Integer ms = vm_check_integer(L, -1, names[i]);
+            *(i == 0 ? &r.from_ms : &r.until_ms) = ms > 0 ? (uint64_t)ms : 0;
+        } else if (i == 2) {
+            r.limit = vm_check_integer(L, -1, "limit");
+        } else if (i == 3) {
+            r.after = check_serial(L, -1, "after");
+        } else {
+            r.owed = lua_toboolean(L, -1);
+        }
+    }
+    if (r.limit < 1 || r.limit > LEDGER_PAGE_MAX) {
+        vm_rejectf(L, ERR_BADARG, "the limit must be between 1 and %d", LEDGER_PAGE_MAX);
+    }
+    lua_newtable(L);
+    lua_json_mark_list(L);
+    uint32_t serial = next_listed(vm_store(L), &r, r.after);
+    for (lua_Integer i = 1; serial != 0 && i <= r.limit; i++) {
+        money_push_entry(L, serial);
+        lua_rawseti(L, -2, i);
+        r.after = serial;
+        serial = next_listed(vm_store(L), &r, serial);
+    }
+    lua_pushinteger(L, r.after);
+    if (serial == 0) {
+        lua_pop(L, 1);
+    }
+    return serial != 0 ? 2 : 1;
+}
+
+const luaL_Reg tx_ledger_methods[] = {
+    { "pay", tx_pay },       { "refund", tx_refund },
+    { "ledger", tx_ledger }, { "ledger_page", tx_ledger_page },
+    { NULL, NULL },
+};
