@@ -3,7 +3,7 @@ local M = {}
 
 --- If pasted text starts with `local`, returns as many of its lines as form one Lua chunk, because running them
 --- separately would lose the variable. The last line may be an expression, whose value is then shown. Returns nil if
---- the first line should run by itself.
+--- the first line should run alone.
 ---@param text string
 ---@return string? statement, string? bytes the length of the text used, without the final newline
 function M.pasted(text)

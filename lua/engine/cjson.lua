@@ -75,7 +75,7 @@ local function is_deeper_than(value, depth)
     return false
 end
 
--- The decoder rejects deeper texts by itself (JSON_DEPTH_MAX).
+-- The decoder already rejects deeper texts (JSON_DEPTH_MAX).
 local DECODER_DEPTH_MAX = 64
 
 ---@return table cjson

@@ -82,7 +82,7 @@ local function find_header(text)
     end
 end
 
---- Returns whether a cell of the `admitted` column means that somebody arrived, or nil if it is unclear.
+--- Returns whether a cell of the `admitted` column means that a ticket was checked in, or nil if it is unclear.
 local function has_arrived(cell)
     if not cell then return nil end
     if cell:find "^%d[%d.,]*$" then return cell:find "[1-9]" ~= nil end

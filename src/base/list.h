@@ -1,7 +1,8 @@
 /* An intrusive doubly linked list for objects that are removed in any order, such as connections.
- * The list is a plain pointer to its first item, or NULL. Items have `next` and `prev` members.
- * Both operations take constant time and never allocate. For first-in, first-out order, use
- * base/queue.h. The macros evaluate their arguments more than once.
+ * The list is a plain pointer to its first item, or NULL. Items have `next` and `prev` members. A
+ * DEQUE also knows its last item, so that it can keep items in arrival order. All operations take
+ * constant time and never allocate. If items are removed only from the front, use base/queue.h. The
+ * macros evaluate their arguments more than once.
  *
  *     struct conn { struct conn *next, *prev; ... } *conns = NULL;
  *
@@ -34,6 +35,29 @@
         } else {                                                                                   \
             *(list) = (item)->next;                                                                \
         }                                                                                          \
+    } while (0)
+
+/* The type of a list that knows both of its ends. Its items have `older` and `newer` members, so an
+ * item can also be in a plain list. A zeroed deque is empty. */
+#define DEQUE(type)                                                                                \
+    struct {                                                                                       \
+        type *first, *last;                                                                        \
+    }
+
+/* Inserts `item` at the end of the deque. */
+#define DEQUE_APPEND(deque, item)                                                                  \
+    do {                                                                                           \
+        (item)->newer = NULL;                                                                      \
+        (item)->older = (deque)->last;                                                             \
+        *((deque)->last != NULL ? &(deque)->last->newer : &(deque)->first) = (item);               \
+        (deque)->last = (item);                                                                    \
+    } while (0)
+
+/* Removes `item`, which must be in the deque. The item's own links are left unchanged. */
+#define DEQUE_UNLINK(deque, item)                                                                  \
+    do {                                                                                           \
+        *((item)->older != NULL ? &(item)->older->newer : &(deque)->first) = (item)->newer;        \
+        *((item)->newer != NULL ? &(item)->newer->older : &(deque)->last) = (item)->older;         \
     } while (0)
 
 #endif

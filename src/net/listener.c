@@ -19,7 +19,7 @@
  * - When there are too many connections, or a remote client connects to a loopback-only node, the
  *   client gets a one-line error and is disconnected.
  *
- * Invariant 1: the list from `oldest` to `newest` holds every pending connection in arrival
+ * Invariant 1: the list `pending` holds every pending connection in arrival
  * order. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -77,8 +77,7 @@ void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
     }
     conn->closing = true;
     conn->protocol = protocol;
-    *(conn->older != NULL ? &conn->older->newer : &l->oldest) = conn->newer;
-    *(conn->newer != NULL ? &conn->newer->older : &l->newest) = conn->older;
+    DEQUE_UNLINK(&l->pending, conn);
     l->pending_count--;
     uv_close((uv_handle_t *)&conn->poll, on_pending_closed);
 }
@@ -148,10 +147,10 @@ static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
         listener_warn_low_fds(l);
     }
     if (low_on_fds || l->pending_count >= SILENT_MAX) {
-        if (l->oldest == NULL) {
+        if (l->pending.first == NULL) {
             return l->o.tls != NULL && tls_drop_oldest(l->o.tls);
         }
-        listener_finish_detection(l->oldest, SNIFF_MORE);
+        listener_finish_detection(l->pending.first, SNIFF_MORE);
     }
     return true;
 }
@@ -189,9 +188,7 @@ static void start_protocol_detection(struct listener *l, int fd, bool web, struc
     conn->same_machine = is_same_machine(fd, &peer);
     conn->poll.data = conn;
     conn->since_ms = uv_now(l->o.loop);
-    conn->older = l->newest;
-    *(conn->older != NULL ? &conn->older->newer : &l->oldest) = conn;
-    l->newest = conn;
+    DEQUE_APPEND(&l->pending, conn);
     l->pending_count++;
     if (uv_poll_start(&conn->poll, UV_READABLE | UV_DISCONNECT, on_readable) != 0) {
         listener_finish_detection(conn, SNIFF_MORE);
@@ -273,8 +270,8 @@ static void on_sweep(uv_timer_t *t)
 {
     struct listener *l = t->data;
     uint64_t now = uv_now(l->o.loop);
-    while (l->oldest != NULL && now - l->oldest->since_ms >= SILENT_MS) {
-        listener_finish_detection(l->oldest, SNIFF_MORE);
+    while (l->pending.first != NULL && now - l->pending.first->since_ms >= SILENT_MS) {
+        listener_finish_detection(l->pending.first, SNIFF_MORE);
     }
 }
 
@@ -423,8 +420,8 @@ void listener_stop_accepting(struct listener *l)
         uv_close((uv_handle_t *)&l->sockets[i].poll, on_socket_closed);
     }
     l->sockets_count = 0;
-    while (l->oldest != NULL) {
-        listener_finish_detection(l->oldest, SNIFF_MORE);
+    while (l->pending.first != NULL) {
+        listener_finish_detection(l->pending.first, SNIFF_MORE);
     }
 }
 

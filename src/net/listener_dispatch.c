@@ -122,8 +122,8 @@ static bool has_fd_for_client(struct listener *l, const struct new_client *clien
         listener_warn_low_fds(l);
         return false;
     }
-    if (free_fds < reserved && l->oldest != NULL) {
-        listener_finish_detection(l->oldest, SNIFF_MORE);
+    if (free_fds < reserved && l->pending.first != NULL) {
+        listener_finish_detection(l->pending.first, SNIFF_MORE);
     }
     return true;
 }

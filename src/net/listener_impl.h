@@ -12,6 +12,7 @@
 #include "net/tls/tls.h"
 
 #define LOG_MODULE "net"
+#include "base/list.h"
 #include "base/log.h"
 
 #define SOCKETS_MAX 8
@@ -43,7 +44,7 @@ struct listener {
     struct http *http; /* NULL if the node has no web address. */
     struct socket sockets[SOCKETS_MAX];
     size_t sockets_count;
-    struct pending_conn *oldest, *newest;
+    DEQUE(struct pending_conn) pending;
     size_t pending_count;
     uv_timer_t sweep;
     int spare_fd;

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/mem.h"
 
 #define BUCKETS 4096 /* Number of hash buckets. Must be a power of two. */
@@ -28,7 +29,7 @@ struct guest_network {
 
 struct visitors {
     struct guest_network *buckets[BUCKETS];
-    struct guest_network *oldest, *newest;
+    DEQUE(struct guest_network) by_use; /* The least recently used network is first. */
     size_t count;
     unsigned limits[QUOTAS_COUNT];
 };
@@ -67,20 +68,6 @@ static struct guest_network **bucket_of(struct visitors *v, const uint8_t networ
     return &v->buckets[hash64(network, 16) & (BUCKETS - 1)];
 }
 
-static void lru_remove(struct visitors *v, struct guest_network *entry)
-{
-    *(entry->older != NULL ? &entry->older->newer : &v->oldest) = entry->newer;
-    *(entry->newer != NULL ? &entry->newer->older : &v->newest) = entry->older;
-}
-
-static void lru_append(struct visitors *v, struct guest_network *entry)
-{
-    entry->older = v->newest;
-    entry->newer = NULL;
-    *(v->newest != NULL ? &v->newest->newer : &v->oldest) = entry;
-    v->newest = entry;
-}
-
 static void remove_entry(struct visitors *v, struct guest_network *entry)
 {
     struct guest_network **at = bucket_of(v, entry->address);
@@ -88,15 +75,15 @@ static void remove_entry(struct visitors *v, struct guest_network *entry)
         at = &(*at)->chain;
     }
     *at = entry->chain;
-    lru_remove(v, entry);
+    DEQUE_UNLINK(&v->by_use, entry);
     v->count--;
     mem_free(entry);
 }
 
 void visitors_free(struct visitors *v)
 {
-    while (v != NULL && v->oldest != NULL) {
-        remove_entry(v, v->oldest);
+    while (v != NULL && v->by_use.first != NULL) {
+        remove_entry(v, v->by_use.first);
     }
     mem_free(v);
 }
@@ -118,12 +105,12 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
 {
     struct guest_network *entry = find(v, address);
     if (entry != NULL) {
-        lru_remove(v, entry);
-        lru_append(v, entry);
+        DEQUE_UNLINK(&v->by_use, entry);
+        DEQUE_APPEND(&v->by_use, entry);
         return entry;
     }
     if (v->count >= VISITORS_MAX) {
-        remove_entry(v, v->oldest);
+        remove_entry(v, v->by_use.first);
     }
     entry = mem_zalloc(sizeof *entry + v->limits[QUOTA_HOLDS] * sizeof *entry->holds +
                        v->limits[QUOTA_CODES] * sizeof *entry->codes);
@@ -133,7 +120,7 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
         struct guest_network **chain = bucket_of(v, entry->address);
         entry->chain = *chain;
         *chain = entry;
-        lru_append(v, entry);
+        DEQUE_APPEND(&v->by_use, entry);
         v->count++;
     }
     return entry;

@@ -5,6 +5,7 @@
 #include <openssl/ssl.h>
 
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/queue.h"
@@ -25,7 +26,7 @@ struct tls {
     BIO_METHOD *bio;
 
     /* Streams that no server has taken over yet, in arrival order. */
-    struct tls_stream *oldest, *newest;
+    DEQUE(struct tls_stream) opening;
     size_t waiting;
     struct tls_stream *streams; /* All streams. */
     void (*closed)(void *arg);

@@ -20,7 +20,7 @@
  * close_notify is treated as truncated, not as a normal end of stream.
  *
  * Invariants:
- *   1 The list from `oldest` to `newest` holds every stream that is not OPEN, in arrival order.
+ *   1 The list `opening` holds every stream that is not OPEN, in arrival order.
  *   2 `wire` is empty outside process_input().
  *   3 After the underlying stream is closed, only the `closed` callback is called.
  *   4 tls_stream_queued() counts all of the owner's bytes that have not been sent yet. */
@@ -136,8 +136,7 @@ static void leave_waiting_lists(struct tls_stream *s)
         s->handshake_queued = false;
     }
     if (s->phase != STREAM_OPEN) {
-        *(s->older != NULL ? &s->older->newer : &t->oldest) = s->newer;
-        *(s->newer != NULL ? &s->newer->older : &t->newest) = s->older;
+        DEQUE_UNLINK(&t->opening, s);
         t->waiting--;
         s->phase = STREAM_OPEN;
     }
@@ -586,9 +585,7 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     if (t->waiting >= TLS_WAITING_MAX) {
         (void)tls_drop_oldest(t);
     }
-    s->older = t->newest;
-    *(s->older != NULL ? &s->older->newer : &t->oldest) = s;
-    t->newest = s;
+    DEQUE_APPEND(&t->opening, s);
     t->waiting++;
     t->inner->ops->stream_start(inner, &inner_events, s);
 }
@@ -607,8 +604,8 @@ void tls_reject(struct env_stream *stream, const char *plaintext)
 
 bool tls_drop_oldest(struct tls *t)
 {
-    if (t->oldest != NULL) {
-        close_inner(t->oldest, 0);
+    if (t->opening.first != NULL) {
+        close_inner(t->opening.first, 0);
         return true;
     }
     return false;
@@ -643,7 +640,7 @@ static void sweep(void *arg)
 {
     struct tls *t = arg;
     uint64_t now = t->inner->ops->mono_ms(t->inner);
-    for (struct tls_stream *s = t->oldest, *next; s != NULL; s = next) {
+    for (struct tls_stream *s = t->opening.first, *next; s != NULL; s = next) {
         next = s->newer;
         if (now - s->since_ms >= phase_timeout_ms(s->phase)) {
             close_inner(s, 0);

@@ -114,7 +114,7 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool area = (o->number & PLACE_AREA) != 0;
-    /* A copy that stands in for the underlying seat or area. It needs no trailing ID. */
+    /* This copy represents the underlying seat or area. It needs no trailing ID. */
     struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/queue.h"
 #include "service/watching/change_record.h"
 
 #define BUCKETS 4096
@@ -26,7 +27,7 @@ struct stored_change {
 };
 
 struct change_history {
-    struct stored_change *oldest, *newest;
+    QUEUE(struct stored_change) all;
     struct stored_change *buckets[BUCKETS]; /* The newest change in each bucket. */
     size_t bytes;
     uint64_t from, reached;
@@ -58,11 +59,8 @@ static uint32_t bucket_of(struct span event)
 /* Drops the oldest change, which is also the oldest in its bucket. */
 static void drop_oldest(struct change_history *h)
 {
-    struct stored_change *k = h->oldest;
-    h->oldest = k->newer;
-    if (h->oldest == NULL) {
-        h->newest = NULL;
-    }
+    struct stored_change *k = h->all.first;
+    QUEUE_POP(&h->all, newer);
     if (k->bucket_newer != NULL) {
         k->bucket_newer->bucket_older = NULL;
     } else {
@@ -77,7 +75,7 @@ static void drop_oldest(struct change_history *h)
 
 static void drop_all(struct change_history *h)
 {
-    while (h->oldest != NULL) {
+    while (h->all.first != NULL) {
         drop_oldest(h);
     }
 }
@@ -139,11 +137,10 @@ void history_put(struct change_history *h, const struct event_change *c)
         k->bucket_older->bucket_newer = k;
     }
     h->buckets[k->bucket] = k;
-    *(h->newest != NULL ? &h->newest->newer : &h->oldest) = k;
-    h->newest = k;
+    QUEUE_PUSH(&h->all, k, newer);
     h->reached = c->index;
     h->bytes += bytes_of(k);
-    while (h->oldest != NULL && h->bytes > CHANGES_KEPT_BYTES) {
+    while (h->all.first != NULL && h->bytes > CHANGES_KEPT_BYTES) {
         drop_oldest(h);
     }
 }
@@ -237,7 +234,7 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out)
 {
-    k = k != NULL ? k->newer : h->oldest;
+    k = k != NULL ? k->newer : h->all.first;
     while (k != NULL && k->index <= after) {
         k = k->newer;
     }

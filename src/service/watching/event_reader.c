@@ -11,6 +11,7 @@
 
 #include <string.h>
 
+#include "base/list.h"
 #include "base/mem.h"
 #include "service/watching/event_state.h"
 #include "service/watching/seat_watch.h"
@@ -25,7 +26,8 @@ struct event_reader {
     struct event_state *state;     /* The state to deliver next. It may still be loading. */
     struct event_state *delivered; /* The state last delivered, kept alive until the next call. */
     /* Links in the state's list of waiting readers. */
-    struct event_reader *next_waiting, **waiting_link;
+    struct event_reader *next, *prev;
+    bool waiting;             /* Whether the reader is in that list. */
     uint64_t backlog_checked; /* The backlog up to this index is known to be within the limit. */
     int access;
     bool validating;   /* The state was requested only to check that its index reaches `after`. */
@@ -76,24 +78,16 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
 
 static void start_waiting(struct event_reader *r)
 {
-    r->waiting_link = &r->state->waiting;
-    r->next_waiting = r->state->waiting;
-    if (r->next_waiting != NULL) {
-        r->next_waiting->waiting_link = &r->next_waiting;
-    }
-    r->state->waiting = r;
+    r->waiting = true;
+    LIST_PUSH(&r->state->waiting, r);
 }
 
 static void stop_waiting(struct event_reader *r)
 {
-    if (r->waiting_link == NULL) {
-        return;
+    if (r->waiting) {
+        LIST_UNLINK(&r->state->waiting, r);
+        r->waiting = false;
     }
-    *r->waiting_link = r->next_waiting;
-    if (r->next_waiting != NULL) {
-        r->next_waiting->waiting_link = r->waiting_link;
-    }
-    r->waiting_link = NULL;
 }
 
 void event_reader_wake(struct event_reader *r)

@@ -18,6 +18,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "service/watching/change_record.h"
 #include "service/watching/event_state.h"
@@ -25,8 +26,8 @@
 #define BUCKETS 256
 
 struct watch {
-    /* `link` is the pointer to this watch, which allows removal in constant time. */
-    struct watch *next, **link;
+    struct watch *next, *prev;
+    struct watch **list; /* The list that this watch is in. */
     struct service *service;
     watch_cb cb;  /* Set for service_watch(). */
     feed_cb feed; /* Set instead of `cb` for a script's feed. */
@@ -96,21 +97,11 @@ static struct watch **list_of_feed(struct watching *w, int kind, struct span eve
 
 static void link_watch(struct watch *w, struct watch **list)
 {
-    w->next = *list;
-    w->link = list;
-    if (w->next != NULL) {
-        w->next->link = &w->next;
-    }
-    *list = w;
+    w->list = list;
+    LIST_PUSH(list, w);
 }
 
-static void unlink_watch(struct watch *w)
-{
-    *w->link = w->next;
-    if (w->next != NULL) {
-        w->next->link = w->link;
-    }
-}
+static void unlink_watch(struct watch *w) { LIST_UNLINK(w->list, w); }
 
 static struct watch *add_watch(struct service *s, int kind, struct span event, void *arg)
 {

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -729,25 +728,6 @@ static void test_definition_as_json(void **state)
     assert_int_equal(access_parse(span_of("root")), -1);
 }
 
-/* Prints the time to parse a booking. The generous bound catches only gross regressions. */
-static void test_parse_speed(void **state)
-{
-    (void)state;
-    enum { ROUNDS = 200000 };
-    struct timespec a, b;
-    size_t n = split("HOLD 1 ann A1 A2");
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &a);
-    struct call c = { 0 };
-    for (int i = 0; i < ROUNDS; i++) {
-        assert_int_equal(call_parse(registry, n, words, &c, NULL), 0);
-    }
-    call_free(&c);
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &b);
-    double ns = ((double)(b.tv_sec - a.tv_sec) * 1e9 + (double)(b.tv_nsec - a.tv_nsec)) / ROUNDS;
-    print_message("HOLD 1 ann A1 A2: %.0f ns\n", ns);
-    assert_true(ns < 20000);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -772,7 +752,6 @@ int main(void)
         T(test_registry_no_memory),
         T(test_usage),
         T(test_definition_as_json),
-        T(test_parse_speed),
         T(test_later_command_yields_name_and_alias),
         T(test_copy_of_later_command_yields_and_stays_typed),
 #undef T

@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
@@ -36,7 +37,7 @@
 #define HEARTBEAT_MS 5000
 
 struct http_stream {
-    struct http_stream *next, *prev; /* Links in the ready list. */
+    struct http_stream *older, *newer; /* Links in the ready list. */
     struct http_exchange *exchange;
     struct event_reader *reader;
     uint64_t last_write_ms; /* Time of the last write. */
@@ -47,7 +48,7 @@ struct http_stream {
 
 struct http_streams {
     struct http *server;
-    struct http_stream *first, *last; /* The ready list: streams that may have something to send. */
+    DEQUE(struct http_stream) ready; /* The streams that may have something to send. */
     struct env_timer *timer;
     size_t round_bytes; /* Bytes written in the current round. */
     bool scheduled;
@@ -59,7 +60,7 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 
 static void schedule(struct http_streams *streams, uint64_t after_ms)
 {
-    if (!streams->scheduled && streams->first != NULL) {
+    if (!streams->scheduled && streams->ready.first != NULL) {
         streams->scheduled = true;
         streams->server->o.env->ops->timer_start(streams->timer, after_ms);
     }
@@ -70,10 +71,7 @@ static void make_ready(struct http_stream *s)
     struct http_streams *streams = s->exchange->conn->server->streams;
     if (!s->ready) {
         s->ready = true;
-        s->next = NULL;
-        s->prev = streams->last;
-        *(streams->last != NULL ? &streams->last->next : &streams->first) = s;
-        streams->last = s;
+        DEQUE_APPEND(&streams->ready, s);
         schedule(streams, 0);
     }
 }
@@ -83,8 +81,7 @@ static void make_unready(struct http_stream *s)
     struct http_streams *streams = s->exchange->conn->server->streams;
     if (s->ready) {
         s->ready = false;
-        *(s->prev != NULL ? &s->prev->next : &streams->first) = s->next;
-        *(s->next != NULL ? &s->next->prev : &streams->last) = s->prev;
+        DEQUE_UNLINK(&streams->ready, s);
     }
 }
 
@@ -239,9 +236,9 @@ static void serve_ready_streams(void *arg)
     unsigned written = 0, seen = 0;
     streams->scheduled = false;
     streams->round_bytes = 0;
-    while (streams->first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
+    while (streams->ready.first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
            written < HTTP_STREAMS_TURN && seen < 8 * HTTP_STREAMS_TURN) {
-        struct http_stream *s = streams->first;
+        struct http_stream *s = streams->ready.first;
         make_unready(s);
         written += serve_stream(s);
         seen++;
