@@ -4,7 +4,7 @@ local helpers = require "engine.order_helpers"
 -- Check-ins move with the seats. The module is loaded on use, because a copy of this file must load on older nodes.
 local function admissions() return require "engine.admissions" end
 
---- Reads the arguments FROM TO [FROM TO]... Each new seat inherits the ticket type of the seat that it replaces.
+--- Reads the arguments FROM TO [FROM TO]... A new seat inherits the type and data of the seat that it replaces.
 --- Returns three lists: all places of the order after the move, the places that it gives up, and their replacements.
 local function read_pairs(order, seats)
     if #seats % 2 ~= 0 then
@@ -27,7 +27,7 @@ local function read_pairs(order, seats)
         while open > 0 do
             at = at + 1
             got[at] = { seat = place.seat, area = place.area, event = place.event,
-                count = found[at].count, type = place.type or found[at].type, data = place.data }
+                count = found[at].count, type = place.type or found[at].type, data = place.data or found[at].data }
             rest[#rest + 1] = got[at]
             open = open - found[at].count
         end
@@ -40,7 +40,9 @@ local function move(tx, req)
     helpers.need_live(order)
     local seats, admitted = order.seats, admissions().read(tx, order)
     local all, from, to = read_pairs(order, req.seats)
+    local answers = helpers.ticket_answers and helpers.ticket_answers.read(order) -- Older nodes store no answers.
     order = tx:reseat(order, all)
+    if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
     admissions().follow(tx, order, admitted, seats, from, to)
     return order
 end

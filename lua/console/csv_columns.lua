@@ -50,7 +50,7 @@ local LAYOUTS = {
     policies = { layout "version name active author bytes files restored sha256 time index" },
     policy = { POLICY_VERSION, layout "right already" },
     status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
-        .. " snapshot term uptime_ms version waiting draining") },
+        .. " snapshot term uptime_ms version waiting draining orders_to_migrate") },
     ["transfer-leader"] = { layout("leader from message transferred", "transferred") },
     drain = { layout("leader draining message", "draining") },
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },

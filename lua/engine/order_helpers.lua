@@ -294,4 +294,6 @@ function M.object_text(text, name)
     return text
 end
 
+M.ticket_answers = require "engine.ticket_answers"
+
 return M

@@ -124,10 +124,6 @@ bool policy_waiting_due(const struct store *s);
 /* Prefix of the keys that Usher itself stores in the policy's key-value data. Key listings omit
  * them. */
 #define POLICY_INTERNAL_PREFIX "\1"
-/* policy_note_key() returns the key of an order's note, the JSON object with its charges, codes and
- * refunds. The note must be deleted with the order. The result points into `out`. */
-#define POLICY_NOTE_KEY_BYTES  (ID_BYTES_MAX + 8)
-struct span policy_note_key(struct span order, char out[POLICY_NOTE_KEY_BYTES]);
 
 /* These functions write and read a bundle: a set of named Lua files, serialized as the payload of
  * EFFECT_POLICY_PUT. policy_bundle_next() returns 0, or -1 at the end. */

@@ -398,6 +398,8 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_SPLIT: return model_split(m, op);
     case EFFECT_AMEND:
     case EFFECT_ORDER_DROP: return model_amend_or_drop(m, op);
+    case EFFECT_ORDER_FIELDS:
+    case EFFECT_ORDER_MIGRATE: return model_order_fields(m, op);
     case EFFECT_GIVE: return model_give(m, op);
     case EFFECT_FORGET: return model_forget(m, op);
     case EFFECT_BLOCK:

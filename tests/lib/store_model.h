@@ -49,7 +49,14 @@ struct m_place {
     uint32_t type;
 };
 
+/* The optional fields of orders that the model covers. Each holds an index into the pool of JSON
+ * texts, or 0 if the order lacks it. All tickets get the same data. */
+enum m_field { M_CODES, M_REFUNDS, M_CONTACT, M_TICKET_DATA, M_FIELDS };
+
 struct m_order {
+    bool typed;
+    uint8_t fields[M_FIELDS];
+    uint64_t booked;
     bool used, unjudged, overbook;
     uint8_t status, customer, metadata, places_count;
     uint32_t policy;
@@ -110,6 +117,9 @@ struct m_op {
     uint8_t order, order2, customer, customer2, event, chart, layout, text, ruleset, currency;
     uint8_t key, user, request, record;
     bool open, unjudged, overbook, late;
+    bool typed;
+    unsigned patched; /* Bit i is set if the effect replaces field i with the value `field`. */
+    uint8_t field;
     bool exchange;           /* For reseat: exchange seats with order2. */
     uint8_t seats[M_LABELS]; /* For rechart: each seat's new number + 1, or 0 for none. */
     int code;
@@ -159,6 +169,7 @@ uint64_t model_split(struct model *m, const struct m_op *op);
 uint64_t model_amend_or_drop(struct model *m, const struct m_op *op);
 /* Both orders must exist. For a payment, op->number is the serial that the entry will get. */
 uint64_t model_ledger(struct model *m, const struct m_op *op);
+uint64_t model_order_fields(struct model *m, const struct m_op *op);
 uint64_t model_give(struct model *m, const struct m_op *op);
 uint64_t model_forget(struct model *m, const struct m_op *op);
 

@@ -76,6 +76,28 @@ void model_set_places(struct m_order *o, const struct m_place *places, uint32_t 
     o->places_count = (uint8_t)count;
 }
 
+static void patch_fields(struct m_order *o, const struct m_op *op)
+{
+    for (int i = 0; i < M_FIELDS; i++) {
+        o->fields[i] = op->patched >> i & 1 ? op->field : o->fields[i];
+    }
+}
+
+uint64_t model_order_fields(struct model *m, const struct m_op *op)
+{
+    struct m_order *o = &m->orders[op->order];
+    if (!o->used) {
+        return ERROR_BIT(ERR_NOTFOUND);
+    }
+    if (op->kind == EFFECT_ORDER_MIGRATE ? o->typed : !o->typed) {
+        return ERROR_BIT(ERR_CONFLICT);
+    }
+    o->typed = true;
+    o->booked = op->time != 0 ? op->time : o->booked;
+    patch_fields(o, op);
+    return 0;
+}
+
 uint64_t model_take(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
@@ -108,6 +130,7 @@ uint64_t model_take(struct model *m, const struct m_op *op)
     if (!op->late) {
         memset(o, 0, sizeof *o);
         o->used = true;
+        o->typed = op->typed;
         o->customer = op->customer;
         o->first_held = m->time;
         o->serial = m->next_serial++;
@@ -116,6 +139,8 @@ uint64_t model_take(struct model *m, const struct m_op *op)
         o->metadata = op->text;
     }
     o->status = op->until != 0 ? ORDER_HELD : ORDER_BOOKED;
+    o->booked = o->typed && op->until == 0 ? m->time : 0;
+    patch_fields(o, op);
     o->expires = op->until;
     o->price = op->price;
     o->policy = op->version;
@@ -156,6 +181,7 @@ uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op)
     stamp(m, o);
     if (confirm) {
         o->status = ORDER_BOOKED;
+        o->booked = o->typed ? m->time : 0;
         model_touch(m, o->places, o->places_count, true);
     }
     return 0;
@@ -332,6 +358,7 @@ uint64_t model_reseat(struct model *m, const struct m_op *op)
         model_touch(m, op->places, op->places_count, true);
     }
     model_set_places(o, op->places, op->places_count);
+    patch_fields(o, op);
     o->price = op->price;
     o->policy = op->version;
     o->unjudged = op->unjudged;
@@ -362,6 +389,7 @@ uint64_t model_split(struct model *m, const struct m_op *op)
     model_touch(m, o->places, o->places_count, true);
     kept.price -= op->price;
     taken.price = op->price;
+    taken.fields[M_REFUNDS] = 0;
     taken.serial = m->next_serial++;
     stamp(m, &kept);
     stamp(m, &taken);
@@ -396,6 +424,7 @@ uint64_t model_give(struct model *m, const struct m_op *op)
     errors |= o->used && o->customer == op->customer ? ERROR_BIT(ERR_CONFLICT) : 0;
     if (errors == 0) {
         o->customer = op->customer;
+        o->fields[M_CONTACT] = 0;
         stamp(m, o);
     }
     return errors;
@@ -415,7 +444,7 @@ uint64_t model_forget(struct model *m, const struct m_op *op)
         struct m_order *o = &m->orders[i];
         if (o->used && o->customer == op->customer) {
             o->customer = op->customer2;
-            o->metadata = 0;
+            o->metadata = o->fields[M_CONTACT] = o->fields[M_TICKET_DATA] = 0;
             o->index = m->index;
         }
     }

@@ -10,6 +10,7 @@ local function status()
     local policy = node.policy()
     s.policy = { version = policy.version, hash = policy.hash }
     if s.waiting == "" then s.waiting = nil end
+    if s.orders_to_migrate == 0 then s.orders_to_migrate = nil end
     if node.drain() then s.draining = true end
     return s
 end

@@ -289,6 +289,13 @@ end
 
 local BACKUP_DAYS, DAY_MS = 7, 86400000
 
+--- Adds a row with the progress of the migration while orders are stored in the format of an older version.
+local function check_migration(rows, status)
+    if status.orders_to_migrate == 0 then return end
+    rows[#rows + 1] = row("migration", "ok", ("%d orders are left to migrate%s"):format(status.orders_to_migrate,
+        status.feature_level < 3 and "; this starts when every node is upgraded" or ""))
+end
+
 --- Checks the age of the last backup. A node only knows about the backups taken from it since it started.
 local function check_backup(status)
     local since = status.backup_ms > 0 and now() - status.backup_ms or status.uptime_ms
@@ -350,6 +357,7 @@ return {
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts()
             delivery_checks.add(node, rows)
+            check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_clients(status)
             for _, check in ipairs(node.checks()) do

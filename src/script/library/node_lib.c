@@ -12,6 +12,7 @@
 #include "script/library/library.h"
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
+#include "store/order_fields.h"
 
 static void push_members(lua_State *L, const struct cluster_status *s)
 {
@@ -58,6 +59,8 @@ static int node_status(lua_State *L)
     script_set_integer(L, "log_bytes", s.log_bytes);
     script_set_integer(L, "in_flight", s.entries_in_flight);
     script_set_integer(L, "feature_level", cluster_feature_level(script_cluster(L)));
+    script_set_integer(L, "orders_to_migrate",
+                       store_untyped_orders(cluster_store(script_cluster(L))));
     script_set_integer(L, "uptime_ms", own->env->ops->mono_ms(own->env) - own->started_ms);
     script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));

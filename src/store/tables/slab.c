@@ -1,7 +1,7 @@
 /* Implements the store's slab allocator, which has no per-block header and tracks its total memory
  * use.
  *
- * A two-seat order has a budget of 200 bytes, and malloc's header and rounding would take about
+ * A two-seat order has a budget of 230 bytes, and malloc's header and rounding would take about
  * twelve of them. Size classes go up to 512 bytes in steps of 8. Each class has a free list and the
  * unused part of its newest chunk. Larger blocks come from mem_alloc(). Chunks are freed only with
  * the store, and freed blocks are reused for objects of the same size.

@@ -30,6 +30,26 @@ struct span order_text(unsigned i)
     return span_of(names[i]);
 }
 
+const struct modeled_field modeled_fields[M_FIELDS] = { { ORDER_CODES, 0 },
+                                                        { ORDER_REFUNDS, REFUND_SEATS },
+                                                        { ORDER_CONTACT, CONTACT_EMAIL },
+                                                        { ORDER_TICKET_DATA, 0 } };
+
+static void compare_fields(const struct order *a, const struct m_order *b, unsigned i)
+{
+    SAME(order_typed(a) == b->typed && a->booked_ms == b->booked, "order %u: migration", i);
+    for (int k = 0; k < M_FIELDS; k++) {
+        struct order_row row;
+        struct span value = order_fields_find(order_fields(a), modeled_fields[k].tag);
+        /* Tickets that a reseat adds have no data, and only they may be left. */
+        value = k == M_TICKET_DATA ? order_ticket_row(value, 0) : value;
+        (void)order_row_next(modeled_fields[k].tag, &value, &row);
+        struct span text = row.text[modeled_fields[k].column];
+        SAME(span_eq(text, pick(texts, b->fields[k])) || (k == M_TICKET_DATA && text.len == 0),
+             "order %u: field %d", i, k);
+    }
+}
+
 static void compare_order(const struct store *s, const struct model *m, unsigned i)
 {
     const struct order *a = store_order(s, order_text(i));
@@ -41,6 +61,7 @@ static void compare_order(const struct store *s, const struct model *m, unsigned
     SAME(span_eq(order_id(a), order_text(i)), "order %u: id", i);
     SAME(span_eq(order_customer(a), pick(customers, b->customer)), "order %u: customer", i);
     SAME(span_eq(order_metadata(a), pick(texts, b->metadata)), "order %u: metadata", i);
+    compare_fields(a, b, i);
     SAME(a->status == b->status, "order %u: status %d, not %d", i, a->status, b->status);
     SAME(a->expires_ms == b->expires, "order %u: expires", i);
     SAME(a->first_held_ms == b->first_held, "order %u: first held", i);

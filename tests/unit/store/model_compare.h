@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/store_model.h"
+#include "store/order_fields.h"
 
 /* Fails the test with a message that includes the seed. */
 void fail_with_seed(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
@@ -36,6 +37,11 @@ extern const char *const labels[M_LABELS];
 extern const char *const area_names[M_AREAS];
 
 struct span order_text(unsigned i);
+/* The tag of each enum m_field, and the column that holds its text. */
+extern const struct modeled_field {
+    enum order_field tag;
+    unsigned column;
+} modeled_fields[M_FIELDS];
 
 /* ---- Comparing ---- */
 

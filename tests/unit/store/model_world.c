@@ -145,7 +145,7 @@ static const struct {
     { EFFECT_EVENT_SET, 30 },   { EFFECT_EVENT_REMOVE, 8 },   { EFFECT_CHART_PUT, 10 },
     { EFFECT_POLICY_PUT, 4 },   { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
     { EFFECT_CHART_REMOVE, 4 }, { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
-    { EFFECT_LEDGER, 40 },
+    { EFFECT_LEDGER, 40 },      { EFFECT_ORDER_FIELDS, 50 },  { EFFECT_ORDER_MIGRATE, 25 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 
@@ -344,6 +344,10 @@ static void random_op(struct world *w, struct m_op *op)
                op->kind == EFFECT_ORDER_DROP || op->kind == EFFECT_GIVE) {
         random_order_op(w, op);
     }
+    op->typed = one_in(w, 2);
+    op->patched = one_in(w, 2) ? 0 : below(w, 1 << M_FIELDS);
+    /* A new order has no fields to delete. */
+    op->field = (uint8_t)(op->kind == EFFECT_TAKE ? 1 + below(w, M_TEXTS - 1) : below(w, M_TEXTS));
 }
 
 static void effect_places(struct world *w, const struct m_op *op, struct effect *f)
@@ -358,6 +362,29 @@ static void effect_places(struct world *w, const struct m_op *op, struct effect 
     f->places = w->places;
     f->places_count = op->places_count;
     f->types = typed && op->places_count > 0 ? w->types : NULL;
+}
+
+/* Encodes the operation's changes to fields in w->patch. */
+static struct span encode_patch(struct world *w, const struct m_op *op)
+{
+    struct buf out = { w->patch, 0, sizeof w->patch, false };
+    for (int i = 0; i < M_FIELDS; i++) {
+        if (!(op->patched >> i & 1)) {
+            continue;
+        }
+        struct order_row row = { 0 };
+        struct span text = row.text[modeled_fields[i].column] = pick(texts, op->field);
+        size_t start = order_field_begin(&out, modeled_fields[i].tag);
+        if (text.len > 0 && i == M_TICKET_DATA) {
+            buf_put_varint(&out, ORDER_SEATS_MAX);
+            buf_put_varint(&out, 2 + text.len);
+        }
+        if (text.len > 0) {
+            order_row_put(&out, modeled_fields[i].tag, &row);
+        }
+        order_field_end(&out, start);
+    }
+    return buf_span(&out);
 }
 
 static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
@@ -383,7 +410,9 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
                           .open = op->open,
                           .unjudged = op->unjudged,
                           .overbook = op->overbook,
-                          .late = op->late };
+                          .late = op->late,
+                          .typed = op->typed,
+                          .fields = encode_patch(w, op) };
     effect_places(w, op, f);
     switch (op->kind) {
     case EFFECT_CHART_PUT:

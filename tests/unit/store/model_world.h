@@ -15,8 +15,10 @@
 #include "model_compare.h"
 #include "store/ledger/ledger.h"
 
-#define FLIGHTS_MAX 3
-#define HISTORY_MAX 4096
+#define FLIGHTS_MAX     3
+#define HISTORY_MAX     4096
+/* All effects that the model covers have lower tags than this. */
+#define MODELED_EFFECTS (EFFECT_LEDGER + 1)
 
 struct flight {
     struct model before, after;
@@ -40,7 +42,7 @@ struct snapshot_run {
 struct world {
     struct rng r;
     uint64_t seed, ops, out_of_memory;
-    uint64_t accepted[EFFECT_LEDGER + 1], rejected[EFFECT_LEDGER + 1];
+    uint64_t accepted[MODELED_EFFECTS], rejected[MODELED_EFFECTS];
     struct store *s, *replica;
     struct model m;
     struct flight flights[FLIGHTS_MAX];
@@ -49,6 +51,7 @@ struct world {
     struct buf layouts[M_LAYOUTS]; /* Encoded charts. */
     struct place places[M_PLACES];
     struct span types[M_PLACES];
+    uint8_t patch[256];
 };
 
 extern struct world *current;

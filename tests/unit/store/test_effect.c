@@ -78,8 +78,9 @@ static void random_effect(struct rng *r, enum effect_kind kind, struct effect_st
     memset(m, 0, sizeof *m);
     struct effect *f = &m->f;
     f->kind = kind;
-    struct span *spans[] = { &f->id,       &f->id2,      &f->id3,  &f->text,    &f->ruleset,
-                             &f->currency, &f->customer, &f->user, &f->request, &f->sha256 };
+    struct span *spans[] = { &f->id,      &f->id2,      &f->id3,      &f->text,
+                             &f->ruleset, &f->currency, &f->customer, &f->user,
+                             &f->request, &f->sha256,   &f->fields };
     for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
         *spans[i] = random_span(r, m);
     }
@@ -95,6 +96,7 @@ static void random_effect(struct rng *r, enum effect_kind kind, struct effect_st
     f->unjudged = rng_one_in(r, 2);
     f->overbook = rng_one_in(r, 2);
     f->late = rng_one_in(r, 2);
+    f->typed = rng_one_in(r, 2);
     random_places(r, m);
 }
 
@@ -140,16 +142,24 @@ static void same_effect(const struct effect *a, const struct effect *b)
         CHECK_SPAN(id2);
         CHECK_SPAN(text);
         break;
+    case EFFECT_ORDER_FIELDS:
+    case EFFECT_ORDER_MIGRATE:
+        CHECK_SPAN(id);
+        CHECK_SPAN(fields);
+        assert_int_equal(a->time_ms, b->time_ms);
+        break;
+    case EFFECT_EVENT_REMOVE: assert_int_equal(a->typed, b->typed); /* fall through */
     case EFFECT_CHART_REMOVE:
-    case EFFECT_EVENT_REMOVE:
     case EFFECT_CONFIRM:
     case EFFECT_ORDER_DROP: CHECK_SPAN(id); break;
     case EFFECT_TAKE:
         CHECK_SPAN(customer);
         CHECK_SPAN(text);
         assert_int_equal(a->until_ms, b->until_ms);
+        assert_int_equal(a->typed, b->typed);
         assert_int_equal(a->late, b->late); /* fall through */
     case EFFECT_RESEAT:
+        CHECK_SPAN(fields);
         CHECK_SPAN(id);
         assert_true(a->kind == EFFECT_TAKE || span_eq(a->id2, b->id2));
         assert_int_equal(a->price, b->price);
@@ -329,7 +339,7 @@ static void test_crafted_bytes_are_rejected(void **state)
 {
     (void)state;
     ASSERT_DECODE_FAILS("kind 0", 0, 0);
-    ASSERT_DECODE_FAILS("kind 25", 25, 0);
+    ASSERT_DECODE_FAILS("kind 200", 200, 0);
     ASSERT_DECODE_FAILS("kind 255", 255, 0);
     ASSERT_DECODE_FAILS("member that confirm does not have", EFFECT_CONFIRM, 3, 1, 'a');
     ASSERT_DECODE_FAILS("present bits beyond 64", EFFECT_CONFIRM, 0xff, 0xff, 0xff, 0xff, 0xff,

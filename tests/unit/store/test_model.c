@@ -422,7 +422,7 @@ static void test_store_equals_model(void **state)
     (void)state;
     static struct world w;
     uint64_t only = rng_seed_from_env(0), total = 0, out_of_memory = 0;
-    uint64_t accepted[EFFECT_LEDGER + 1] = { 0 }, rejected[EFFECT_LEDGER + 1] = { 0 };
+    uint64_t accepted[MODELED_EFFECTS] = { 0 }, rejected[MODELED_EFFECTS] = { 0 };
     int64_t live = mem_test_live();
     for (uint64_t seed = only != 0 ? only : 1; seed < (only != 0 ? only + 1 : 1 + ROUNDS); seed++) {
         setup(&w, seed);
@@ -431,7 +431,7 @@ static void test_store_equals_model(void **state)
         }
         total += w.ops;
         out_of_memory += w.out_of_memory;
-        for (size_t k = 0; k <= EFFECT_LEDGER; k++) {
+        for (size_t k = 0; k < MODELED_EFFECTS; k++) {
             accepted[k] += w.accepted[k];
             rejected[k] += w.rejected[k];
         }
@@ -439,7 +439,7 @@ static void test_store_equals_model(void **state)
         assert_int_equal(mem_test_live(), live);
     }
     /* Check the coverage: every kind of effect was accepted, and also rejected if it can be. */
-    for (int kind = EXCHANGE; kind <= EFFECT_GIVE; kind++) {
+    for (int kind = EXCHANGE; kind <= EFFECT_ORDER_MIGRATE; kind++) {
         bool always_accepted = kind == EFFECT_AMEND || kind == EFFECT_KV_SET ||
                                kind == EFFECT_EMIT || kind == EFFECT_RESULT_DROP ||
                                kind == EFFECT_RECORD_SET;

@@ -1,4 +1,4 @@
-/* Tests the store's memory budgets, according to its own accounting: 24 bytes per free seat, 200
+/* Tests the store's memory budgets, according to its own accounting: 24 bytes per free seat, 230
  * per two-seat order with its indexes, and 71 per result. Timings are only printed, because they
  * depend on the machine. */
 #include <time.h>
@@ -103,7 +103,7 @@ static void test_memory_per_order(void **state)
                   "event); %.1f booked, %.1f held (one); a take: %.0f to %.0f ns\n",
                   booked, held, alone, alone_held, ns[0], ns[3]);
 #ifndef __SANITIZE_ADDRESS__ /* ASan builds do not use the slab allocator. */
-    assert_true(booked <= 200.0 && held <= 205.0 && alone <= 210.0 && alone_held <= 220.0);
+    assert_true(booked <= 230.0 && held <= 240.0 && alone <= 245.0 && alone_held <= 255.0);
 #endif
 }
 

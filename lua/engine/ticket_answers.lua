@@ -1,0 +1,42 @@
+--- Keeps the answers of each ticket with that ticket during a move. The store would hand them to the new seats in
+--- order, because it does not know which seat replaces which.
+local key_of = require("engine.admissions").key
+
+local M = {}
+
+--- Returns the answers of the order's tickets as a list for each place, or nil if no ticket has any.
+---@param order Order
+---@return table<string, (table|false)[]>|nil
+function M.read(order)
+    local answers, by_place, ticket = order.ticket_answers, {}, 0
+    if not answers then return nil end
+    for _, place in ipairs(order.seats) do
+        local list = by_place[key_of(place)] or {}
+        by_place[key_of(place)] = table.move(answers, ticket + 1, ticket + place.count, #list + 1, list)
+        ticket = ticket + place.count
+    end
+    return by_place
+end
+
+--- Stores the answers again after the places `from` have been replaced by the places `to`.
+---@param order Order
+---@param by_place table<string, (table|false)[]> The result of M.read before the move.
+---@param from table[] The places that the order gave up.
+---@param to table[] The new place for each element of `from`.
+function M.follow(tx, order, by_place, from, to)
+    local moving, answers = {}, {}
+    for _, place in ipairs(from) do
+        for _ = 1, place.count do moving[#moving + 1] = table.remove(by_place[key_of(place)], 1) end
+    end
+    for _, place in ipairs(to) do
+        local list = by_place[key_of(place)] or {}
+        by_place[key_of(place)] = list
+        for _ = 1, place.count do list[#list + 1] = table.remove(moving, 1) end
+    end
+    for _, place in ipairs(order.seats) do
+        for _ = 1, place.count do answers[#answers + 1] = table.remove(by_place[key_of(place)] or {}, 1) or false end
+    end
+    tx:set_answers(order, nil, answers)
+end
+
+return M

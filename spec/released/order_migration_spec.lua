@@ -1,0 +1,162 @@
+--- Orders that a release stored are migrated to typed fields, and look the same afterward.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+local releases = require "spec.support.released"
+local shop_support = require "spec.support.shop"
+
+local GUEST = "guest-" .. ("7"):rep(32)
+local PLAN = '[{"row":"A","seats":300},{"row":"B","seats":300}]'
+
+--- Deploys a policy with prices and, if the release supports them, a fee that is not refunded.
+local function open_sales(c, release)
+    c:must(1, "add-event", "1", PLAN)
+    c:must(1, "deploy-policy", ("return policy { price = function() return 1000 end, %s }"):format(
+        release.feature_level > 1 and 'charges = { { text = "Fee", per = "ticket", price = 150, refundable = false } }'
+        or ""))
+    process.wait_for("the policy is active", 10, function()
+        return c:must(1, "book", "1", "zoe", "B300", "--dry-run").price > 0
+    end)
+end
+
+--- Returns the parts of `now` that `before` also has, because a newer version adds fields.
+local function known_parts(now, before)
+    if type(now) ~= "table" or type(before) ~= "table" or #now ~= #before then return now end
+    local out = {}
+    for key, value in pairs(before) do
+        if key ~= "index" then out[key] = known_parts(now[key], value) else out[key] = value end
+    end
+    return out
+end
+
+local function wait_until_migrated(c, i, meanwhile)
+    process.wait_for("all orders are migrated", 60, function()
+        if meanwhile then meanwhile() end
+        local status = c:json(i, "status")
+        return status and status.feature_level >= 3 and not status.orders_to_migrate
+    end)
+end
+
+local function upgrade(c, i)
+    assert.equal(0, c:stop(i))
+    c.nodes[i].program = nil
+    c:start(i)
+end
+
+for _, release in ipairs(releases) do
+    it("the orders of version " .. release.version .. " open whole and are migrated without a trace", function()
+        local modern, shop = release.feature_level > 1, shop_support.start()
+        local c = cluster.new { n = 1, program = release.program,
+            profile = modern and shop_support.profile(shop.port) or nil }
+        finally(function() c:close(); shop:close() end)
+        open_sales(c, release)
+        local contact = '{"name":"Zoë","email":"zoe@example.org","language":"de","consent":true}'
+        local ids = {
+            c:must(1, "book", "1", GUEST, "A1", "A2", "A3", "--metadata", contact).order,
+            c:must(1, "book", "1", "bob", "A4", "A5=child", "--code", "SPRING", "--metadata", '{"name":"Bob"}').order,
+            c:must(1, "cancel", c:must(1, "book", "1", "cyd", "A6").order).order,
+            c:must(1, "release", c:must(1, "hold", "1", "dan", "A7").order).order,
+            c:must(1, "hold", "1", "eve", "A8").order,
+        }
+        c:must(1, "cancel", ids[1], "A3")
+        if modern then c:must(1, "admit", ids[1], "A1", "--door", "north") end
+        ids[#ids + 1] = c:must(1, "split", ids[2], "A5").orders[2].order
+        local function views()
+            local list = { modern and c:must(1, "admissions", "1") or nil }
+            for _, id in ipairs(ids) do
+                local explained = c:must(1, "explain", id)
+                list[id] = { c:must(1, "order", id), explained.changed_at, explained.changed_index }
+            end
+            return list
+        end
+        local before = views()
+        local last = c:must(1, "book", "1", "fay", "B1").order
+        --- Waits for the message about this order, and returns the number of messages up to it.
+        local function messages_until(order)
+            return modern and process.wait_for("the webhook arrives", 20, function()
+                for n, message in ipairs(shop_support.taken(shop)) do
+                    if message.data.order == order then return n end
+                end
+            end) or nil
+        end
+        local sent = messages_until(last)
+
+        upgrade(c, 1)
+        wait_until_migrated(c, 1)
+        assert.same(before, known_parts(views(), before))
+        assert.same({ name = "Zoë", email = "zoe@example.org", language = "de" }, c:must(1, "order", ids[1]).contact)
+        assert.is_nil(c:must(1, "order", ids[2]).contact)
+        assert.equal(sent and sent + 1, messages_until(c:must(1, "book", "1", "gus", "B2").order))
+
+        local migrated = views()
+        c:must(1, "snapshot")
+        upgrade(c, 1)
+        c:ready()
+        assert.same(migrated, known_parts(views(), migrated))
+        assert.equal("booked", c:must(1, "confirm", ids[5]).status)
+    end)
+end
+
+it("a rolling upgrade under load keeps fees, check-ins and refunds, also if the leader fails meanwhile", function()
+    local release = releases[2]
+    local c = cluster.new { program = release.program }
+    finally(function() c:close() end)
+    open_sales(c, release)
+    -- Enough orders that the migration takes many log entries.
+    assert.equal(0, (process.run({ release.program, "bench", "--at", c:addresses(), "--clients", "4",
+        "--pipeline", "64", "--requests", "20000", "--seconds", "60", "--keep" }, { seconds = 90 })))
+
+    local sales, turn = {}, 0
+    --- Sends a write with a request ID to each node in turn, until one confirms it.
+    local function write(request, ...)
+        local words = { ... }
+        table.move({ "--request", request }, 1, 2, #words + 1, words)
+        return process.wait_for(table.concat(words, " "), 30, function()
+            turn = turn % 3 + 1
+            return c:json(turn, table.unpack(words))
+        end)
+    end
+    --- Books three seats, and checks in and partly cancels earlier orders, which another version may have written.
+    local function sell()
+        local n = #sales + 1
+        if n > 95 then return end
+        local seats = { "A" .. 3 * n - 2, "A" .. 3 * n - 1, "A" .. 3 * n }
+        sales[n] = { id = write("b" .. n, "book", "1", "c" .. n, table.unpack(seats)).order, seats = seats }
+        local admitted, cancelled = sales[n - 2], sales[n - 4]
+        if admitted then admitted.admitted = write("a" .. n, "admit", admitted.id, admitted.seats[1]) end
+        if cancelled then cancelled.cancelled = write("c" .. n, "cancel", cancelled.id, cancelled.seats[3]) end
+    end
+
+    for i = 1, 3 do
+        for _ = 1, 3 do sell() end
+        assert.equal(0, c:stop(i))
+        for _ = 1, 2 do sell() end
+        c.nodes[i].program = nil
+        c:start(i)
+        if i < 3 then
+            c:ready(60)
+            process.wait_for("the upgraded node leads", 20, function()
+                c:call(i, "transfer-leader", c.nodes[i].address)
+                return c:must(i, "status").role == "leader"
+            end)
+            assert.is_true(c:must(i, "status").orders_to_migrate >= 20000)
+        end
+    end
+    process.wait_for("the feature level rises", 60, function() return c:must(2, "status").feature_level >= 3 end)
+    c:kill(2)
+    wait_until_migrated(c, 1, sell)
+    c:start(2)
+    for _ = 1, 5 do sell() end
+    c:ready(60)
+
+    for n, sale in ipairs(sales) do
+        local order, count = c:must(n % 3 + 1, "order", sale.id, "--linearizable"), sale.cancelled and 2 or 3
+        local refund = (order.refunds or {})[1] or {}
+        assert.same({ 1150 * count, 150 * count }, { order.price, order.lines[2].total })
+        assert.same(sale.cancelled and { 1000, 150 } or {}, { refund.price, refund.kept })
+        assert.equal(sale.admitted and 1 or 0, c:must(n % 3 + 1, "admissions", "1", "--order", sale.id)[1].admitted)
+    end
+    process.wait_for("all nodes have the same digest", 30, function()
+        local a, b, d = c:must(1, "status"), c:must(2, "status"), c:must(3, "status")
+        return a.applied == b.applied and b.applied == d.applied and a.digest == b.digest and b.digest == d.digest
+    end)
+end)
