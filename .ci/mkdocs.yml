@@ -22,10 +22,12 @@ nav:
           - guides/seating-plans.md
           - guides/shop.md
           - guides/box-office.md
+          - guides/tickets.md
           - guides/going-online.md
       - Write policies:
           - guides/write-policy.md
           - guides/prices.md
+          - guides/codes.md
           - guides/best-seats.md
           - guides/waiting-list.md
           - guides/policy-hooks.md

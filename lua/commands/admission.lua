@@ -68,6 +68,7 @@ local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
+    if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
     for _, place in ipairs(order.seats) do
         if place.event == event then
             local one = admitted[admissions().key(place)]

@@ -1,7 +1,7 @@
---- Suggests the known name that a misspelled one probably means.
+--- "Did you mean": the known name that an unknown one is probably meant to be.
 local M = {}
 
--- Returns whether `word` is an abbreviation of `name`, as "msg" is of "message".
+-- Is `word` short for `name`, as "msg" is for "message"?
 local function abbreviates(word, name)
     if #word < 3 or word:byte() ~= name:byte() then return false end
     local at = 0
@@ -21,13 +21,13 @@ local function sorted(names)
     return out
 end
 
---- Returns the name that is most similar to `word`, or nil if none is similar.
+--- The name nearest to `word`, or nil when none is near.
 ---@param word string
----@param names table<string, any> The known names as keys. A name whose value is false is never suggested.
+---@param names table<string, any> a set; names whose value is false are not offered
 ---@return string|nil
 function M.nearest(word, names)
     local best, least, short = nil, #word // 3 + 2, nil
-    if #word > 63 then return nil end -- The cost grows with the product of the two lengths.
+    if #word > 63 then return nil end -- it costs as much as both are long
     -- This is required late, so that plain Lua needs the C library only when there is a suggestion to make.
     local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
@@ -38,7 +38,7 @@ function M.nearest(word, names)
     return best or short
 end
 
---- Returns the end of an error message about an unknown name: "; did you mean 'rules'?", or a list of all names.
+--- The end of an error about an unknown name: "; did you mean 'rules'?", or all that there is.
 ---@param word any
 ---@param names table<string, any>
 ---@return string

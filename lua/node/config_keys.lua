@@ -73,7 +73,8 @@ local webhook_secret = {
     end,
 }
 
-local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
+local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event",
+    "admitted" }
 
 local shop = types.with_short_form("boolean or table", types.record {
     { "name", types.string, help = "The venue's name, shown at the top of the shop." },

@@ -108,6 +108,15 @@ describe("the examples of commands", function()
             set_member(spare, false)
         end,
     }
+    function PREPARE.scan(words)
+        words["HF9F9%-ZR5BX%-Z3PSX%-4VPZA"] = must("tickets", must("book", "1", "ann", "A1").order).tickets[1].code
+    end
+    PREPARE["set-code"] = function() must("deploy-policy", "return policy { codes = {} }") end
+    PREPARE["remove-code"] = function()
+        PREPARE["set-code"]()
+        must("set-code", "SPRING", "access")
+    end
+    PREPARE.ticket, PREPARE.reissue = PREPARE.scan, PREPARE.admit
     PREPARE.waits = PREPARE.unwait
 
     -- Creates the state that an example assumes, and returns the example with real IDs and ports.

@@ -1,5 +1,5 @@
---- Tests the C API with a program that embeds a node (tests/embed/example.c), alone and in a cluster. It also tests the
---- files that `cmake --install` provides for such programs.
+--- The C API: a program with a node inside (tests/embed/example.c), hooks as callbacks, commands
+--- as calls, alone and in a cluster; and what `cmake --install` leaves for such programs.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
@@ -9,19 +9,19 @@ local uv = require "luv"
 local build = assert(uv.fs_realpath(cluster.usher)):match("^(.*)/")
 local example = build .. "/usher-embed-example"
 
---- Starts the example program, which reads its input from a pipe.
+--- The example as a process that reads its input from a pipe we hold.
 local function start(config, words, log, program)
     local pipe = os.tmpname()
     os.remove(pipe)
     assert(os.execute("mkfifo " .. pipe))
     local argv = { program or example, config, table.unpack(words or {}) }
-    -- The pipe is opened for reading and writing, so that neither side blocks. No child process inherits it.
+    -- Opened for reading and writing: neither side waits for the other. No child inherits it.
     local self = { pipe = pipe, input = assert(uv.fs_open(pipe, "r+", 0)) }
     self.process = process.start({ "/bin/sh", "-c", 'exec "$@" <' .. pipe, "sh", table.unpack(argv) }, { out = log })
     function self.line(text)
         assert(uv.fs_write(self.input, text .. "\n"))
     end
-    --- Closes the program's input, which makes it exit.
+    --- The end of its input is the end of the program.
     function self.finish()
         uv.fs_close(self.input)
         self.input = nil
@@ -40,7 +40,7 @@ local function start(config, words, log, program)
     return self
 end
 
---- Returns the payloads that the program printed for a hook, without the cluster's own commits.
+--- All payloads of a hook that were printed; of commits those that somebody asked for.
 local function payloads(output, hook)
     local list = {}
     for text in output:gmatch("%f[^\n\0]" .. hook .. " (%b{})\n") do
@@ -51,10 +51,10 @@ local function payloads(output, hook)
     return list
 end
 
-describe("an embedded node", function()
+describe("a node inside another program", function()
     for _, mode in ipairs { "", "--caller" } do
         local name = mode == "" and "on a thread of its own" or "driven by the program's loop"
-        it("runs " .. name .. ", calls every hook and responds to commands", function()
+        it("runs " .. name .. ", calls back for every hook and answers calls", function()
             local c = cluster.new { n = 1, start = false }
             local log = c.dir .. "/example.log"
             local words = mode == "" and { "default", "0" } or { "default", "0", mode }
@@ -69,7 +69,7 @@ describe("an embedded node", function()
             program.wait("error NOTFOUND unknown command")
             program.line("snapshot")
             program.wait("\nsnapshot (%b{})")
-            -- The node also serves other clients, and the hook sees their changes.
+            -- It is a node like any other: clients from outside are served, and seen by the hook.
             assert.are.equal("booked", c:must(1, "book", "1", "dora", "A9").status)
             program.wait('"seat":"A9"')
             program.process:terminate()
@@ -87,7 +87,7 @@ describe("an embedded node", function()
             c:close()
         end)
 
-        it("stops cleanly " .. name .. " and restarts with its state, reporting no commit twice", function()
+        it("stops in order " .. name .. " and starts again with its state, telling no commit twice", function()
             local c = cluster.new { n = 1, start = false }
             local words = mode == "" and { "default", "0" } or { "default", "0", mode }
             for round = 1, 2 do
@@ -116,7 +116,7 @@ describe("an embedded node", function()
         end)
     end
 
-    it("joins a cluster, reports the leader, and keeps working after a failover", function()
+    it("is a member like the others, hears who leads and takes over", function()
         local c = cluster.new { start = false }
         c:start(1)
         c:start(2)
@@ -126,7 +126,7 @@ describe("an embedded node", function()
         program.wait("answer (%b{})")
         assert.truthy(c:call(1, "book", "1", "ann", "A1"))
         program.wait('"seat":"A1"')
-        -- A call through the embedded node still succeeds after the leader is killed.
+        -- Whoever leads, the call through the embedded node goes on after a leader's death.
         local leader = payloads(program.process:output(), "leader")
         local last = leader[#leader].leader
         local victim = last == c.nodes[2].address and 2 or 1
@@ -146,7 +146,7 @@ describe("an embedded node", function()
         c:close()
     end)
 
-    it("reports the policy, and a state that was restored from a snapshot", function()
+    it("hears of the policy, and of a state that came as a snapshot", function()
         local policy = cluster.directory()
         cluster.write(policy .. "/policy.lua", 'return policy { name = "plain", hold_ttl = "1h", hold_max = "2h" }\n')
         local c = cluster.new { start = false,
@@ -171,7 +171,7 @@ describe("an embedded node", function()
         program.line("seats 1")
         program.wait('"booked":400')
         for _, commit in ipairs(payloads(program.process:output(), "commit")) do
-            assert.is_true(commit.index > restored.index, "a commit in the snapshot was reported again")
+            assert.is_true(commit.index > restored.index, "a commit that the snapshot holds was told after it")
         end
         assert.are.equal(0, program.finish())
         program.close()
@@ -179,7 +179,7 @@ describe("an embedded node", function()
         os.execute("rm -rf '" .. policy .. "'")
     end)
 
-    it("explains in one line why it cannot start", function()
+    it("says in one line why it cannot start", function()
         local c = cluster.new { n = 1 }
         local status, _, err = process.run({ example, c.config, "default", "0" })
         assert.are.equal(1, status)
@@ -194,7 +194,7 @@ describe("an embedded node", function()
         c:close()
     end)
 
-    it("builds against the installed files with pkg-config", function()
+    it("is built from what the installation leaves, with pkg-config", function()
         local dir = cluster.directory()
         local prefix = uv.fs_realpath(dir) .. "/prefix"
         local status, out, err = process.run({ "cmake", "--install", build, "--prefix", prefix }, { seconds = 300 })
@@ -217,7 +217,7 @@ describe("an embedded node", function()
         os.execute("rm -rf '" .. dir .. "'")
     end)
 
-    it("compiles as the manual shows it", function()
+    it("is written as the manual shows it", function()
         local dir = cluster.directory()
         local text = files.read("docs/guides/embed.md"):match("```c\n(.-)```")
         cluster.write(dir .. "/manual.c", text)

@@ -222,6 +222,15 @@ describe("scan", function()
         h:grants("admit " .. h:grants("ticket " .. list[1]).order .. " FLOOR*1", { admitted = 2, places = 2 })
     end)
 
+    it("and admit report an open balance", function()
+        local h = house { policy = "return policy { price = function() return 700 end }" }
+        h:play "o = book 1 ann A1 A2 A3 --unpaid"
+        h:grants("scan " .. codes(h, "$o").A1, { balance = 2100 })
+        h:grants("admit $o A2", { balance = 2100 })
+        h:grants "pay $o --method cash"
+        assert.is_nil(h:grants "admit $o A3".balance)
+    end)
+
     it("rejects an unknown code, another event's ticket and an order's ID", function()
         local h = house()
         local id = h:grants("book 1 ann A1").order

@@ -1,8 +1,7 @@
-/* Defines a request, which is the same for every protocol: the arguments, the user, a deadline and
- * a callback.
+/* A request as every surface hands it in: words, user, deadline, callback.
  *
- * The network code, scripts and the simulator create requests, and the service executes them.
- * Scripts reach the service only through this header, because they may not include its headers. */
+ * Made by net (RESP), script (usher.call) and the simulator; carried out by service. Scripts
+ * reach the service through it alone, for they may not include its headers. */
 #ifndef USHER_COMMAND_REQUEST_H
 #define USHER_COMMAND_REQUEST_H
 
@@ -11,11 +10,11 @@
 #include "command/answer_facts.h"
 #include "command/command.h"
 
-/* The user who sent a request, with their permissions. */
+/* Who asks, and what they may do. */
 struct policy_user {
-    struct span name;         /* The user's name, or "" if the client did not log in. */
-    int access;               /* An enum access_level. */
-    const char *const *roles; /* A NULL-terminated array of role names, or NULL. */
+    struct span name;         /* "" without authentication */
+    int access;               /* enum access_level */
+    const char *const *roles; /* NULL-ended, may be NULL */
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" if the guest is
      * not known, as in a rehearsal. */
     const char *guest;
@@ -24,88 +23,76 @@ struct policy_user {
 #define GUEST_USER "guest"
 
 struct request;
-struct watch; /* A subscription to a live feed. The service defines it. */
+struct watch; /* a live feed; the service's */
 
-/* The response to a request. Everything in it is valid only during the callback. */
+/* What a request is answered with. Everything in it is valid during the callback only. */
 struct answer {
-    int code;                  /* 0 on success, or an error code from base/error.h. */
-    const struct error *error; /* The message and hint of an error, or NULL on success. */
-    /* Further JSON members of an error, such as `"rule":"x","seat":"A1"`. May be empty. */
-    struct span fields;
-    struct span json; /* The response as JSON, on success. */
-    /* The log index of the state that a successful response shows. A read with this --min-index
-     * returns that state or a newer one. It is 0 for node commands, and for lists from a leader of
-     * an older version. */
+    int code;                  /* 0: granted; else why not, from base/error.h */
+    const struct error *error; /* code != 0: message and hint; NULL otherwise */
+    struct span fields;        /* code != 0: more JSON members, `"rule":"x","seat":"A1"`, or none */
+    struct span json;          /* code 0 */
+    /* code 0: the log index of the state that the answer shows. A read with this --min-index is not
+     * older. 0: not known (node commands; lists from an old leader). */
     uint64_t index;
-    struct span facts; /* Encoded facts about the response, for facts_read(). May be empty. */
+    struct span facts; /* encoded, may be empty: decode them with facts_read() */
 };
 
-/* Receives the response. It is called exactly once per request, on the event loop, possibly before
- * submit() returns. */
+/* Exactly once per request, on the loop, maybe from inside the submit. */
 typedef void (*request_cb)(struct request *r, const struct answer *a);
 
-/* A request, which its creator owns and keeps alive until `cb` is called. The creator sets every
- * field except `impl`, which belongs to the service. */
+/* Owned by the surface, alive until cb. Fill the first part; impl is the service's. */
 struct request {
-    /* The command and its arguments, which must stay valid until `cb` is called. */
-    const struct span *argv;
+    const struct span *argv; /* must stay valid until cb */
     size_t argc;
     struct policy_user user;
-    uint64_t deadline_ms; /* The deadline in monotonic time, or 0 for 30 seconds from now. */
+    uint64_t deadline_ms; /* mono time; 0: 30 s from now */
     request_cb cb;
     void *arg;
-    uint64_t client; /* The ID of the connection or task, for `monitor` and for cancelling. */
-    /* Points to the highest log index that the request's session has seen. The service updates it,
-     * and a local read waits until the node has reached it. If it is NULL, a local read never
-     * waits. */
+    uint64_t client; /* connection or task id, for monitor and cancel */
+    /* Of the session it belongs to: the newest `index` of its answers. Valid until cb, kept up by
+     * the service. A local read of the session is not older. NULL: any age will do. */
     uint64_t *seen_index;
-    /* Receives the output of a running node command. `kind` is "out", "progress", "live", "change"
-     * or "columns". With this callback, a node command has no deadline. Without it, commands that
-     * never end are rejected. `room` returns false while the client is too slow to take more
-     * output. */
+    /* What a node command prints while it runs: "out", "progress", "live", "change",
+     * "columns". NULL: nobody listens, and what never ends by itself is refused. With it a
+     * node command has no deadline. room(): false while its reader is slow. */
     void (*output)(struct request *r, const char *kind, struct span text);
     bool (*room)(struct request *r);
     void *impl;
 };
 
-/* The live feeds that a node script can follow. */
+/* What a node script can follow as it happens. */
 enum feed_kind {
-    FEED_CHANGES,  /* The committed seat changes of one event or of all events, as JSON. */
-    FEED_REQUESTS, /* The requests that arrive at this node. */
-    FEED_COMMITS   /* The index of each log entry that commits. */
+    FEED_CHANGES,  /* committed seat changes of one event, or of all, as JSON */
+    FEED_REQUESTS, /* requests that arrive at this node */
+    FEED_COMMITS   /* entries, as they commit: index only */
 };
-/* Receives one item of a feed, on the event loop. `json` is valid during the call. An index of 0
- * means that a snapshot replaced the state, so the subscriber has missed changes and must read the
- * state again. */
+/* On the loop; json is valid during the call. index 0: a snapshot replaced the state, and what
+ * changed in between is not known. Read everything again. */
 typedef void (*feed_cb)(void *arg, uint64_t index, struct span json);
 
-/* Receives the rejections that the nodes recorded (policy/trial/rejection_record.h), which are
- * valid during the call. `missing` is the number of nodes that did not respond. */
+/* Refusals recorded by the nodes (policy/trial/rejection_record.h), valid during the call;
+ * `missing`: so many nodes did not answer. */
 typedef void (*request_refusals_cb)(void *arg, struct span records, unsigned missing);
 
-/* A request_sink holds the functions of service/service.h that scripts call. */
+/* How scripts reach the service, whose functions these are (service/service.h). */
 struct service;
 struct request_sink {
-    struct service *service; /* The first argument of the functions below. */
+    struct service *service; /* first argument of the others */
     void (*submit)(struct service *s, struct request *r);
-    /* The request's callback is not called afterward. */
-    void (*cancel)(struct service *s, struct request *r);
-    /* Responds to a node command that the service passed to the scripts. */
+    void (*cancel)(struct service *s, struct request *r); /* cb is not called any more */
+    /* Answers a node command (kind "node") that the service handed to the scripts. */
     void (*answer)(struct service *s, struct request *r, int code, const struct error *e,
                    struct span json);
-    /* Sends output of a running node command. Returns whether the client can take more. */
+    /* Output of a node command on its way, and whether its reader takes more (then true). */
     bool (*output)(struct service *s, struct request *r, const char *kind, struct span text);
-    /* Returns whether the client receives the command's output. */
-    bool (*listens)(struct service *s, struct request *r);
-    /* Subscribes to a live feed. Returns NULL if memory runs out or the event's ID is too long. For
-     * the changes of all events, `cb` first gets the stored changes after the index `after`, before
-     * this function returns. If `after` is 0, the feed starts with the next change. This member may
-     * be NULL. */
+    bool (*listens)(struct service *s, struct request *r); /* somebody takes its output */
+    /* A live feed; NULL: out of memory, or the event's id is too long. May be NULL. `after`:
+     * changes of all events begin behind this index, cb being called from inside; 0: with the next
+     * one. */
     struct watch *(*feed)(struct service *s, int kind, struct span event, uint64_t after,
                           feed_cb cb, void *arg);
-    void (*unfeed)(struct watch *w); /* Ends a subscription. The feed's own callback may call it. */
-    /* Collects the recorded rejections of all nodes and calls `cb` once, on the event loop. This
-     * member may be NULL. */
+    void (*unfeed)(struct watch *w); /* also from inside its callback */
+    /* Gathers the refusals of all nodes; cb once, on the loop. May be NULL. */
     void (*refusals)(struct service *s, request_refusals_cb cb, void *arg);
 };
 

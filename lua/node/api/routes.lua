@@ -46,6 +46,8 @@ local routes = {
         description = "Runs up to 1,024 requests in order. Each succeeds or fails independently.",
         body = "BatchRequest[]" },
 
+    { "GET", "/t/{code}/qr.svg", "getTicketImage", summary = "Get the QR code of a ticket", media = "image/svg+xml",
+        open = true },
     { "GET", "/livez", "livez", summary = "Check that the node is running", media = "text/plain", open = true },
     { "GET", "/readyz", "readyz", summary = "Check that the node can serve requests", response = "Readiness",
         unready = true, open = true },
@@ -107,6 +109,7 @@ local webhooks = {
     { "order.moved", "WebhookOrder", "An order has different seats, or was split" },
     { "order.changed", "WebhookOrder", "An order has a different customer, metadata, price or ticket types" },
     { "order.served", "WebhookOrder", "A customer on the waiting list received a hold" },
+    { "ticket.admitted", "WebhookAdmission", "Tickets were checked in, or a check-in was undone" },
     { "event.changed", "Event|EventRemoved", "An event was added, changed, opened, closed or removed" },
     { "missed", "WebhookMissed", "Messages were dropped" },
     { "test", "WebhookPing", "An operator ran `webhooks --test`" },

@@ -1,4 +1,5 @@
 --- Rules that restrict particular seats: accessible seats, sales channels, whole tables and the order of sections.
+local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local rule = policy.rule
@@ -101,7 +102,7 @@ end
 
 local function has_access(channel, ask)
     for _, key in ipairs(channel.keys or {}) do
-        if ask.codes[key] then return true end
+        if code_data.has(ask, key) then return true end
     end
     for _, role in ipairs(channel.roles or {}) do
         if ask.user.roles[role] then return true end

@@ -1,4 +1,5 @@
 --- The `window` rule, which limits when seats are on sale.
+local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local rule = policy.rule
@@ -55,7 +56,7 @@ function M.window(spec)
 
     local function has_code(tx, ask)
         for code, from in pairs(codes) do
-            if ask.codes[code] and (from == true or tx.now >= from(ask.event)) then return true end
+            if code_data.has(ask, code) and (from == true or tx.now >= from(ask.event)) then return true end
         end
         return false
     end

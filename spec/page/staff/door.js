@@ -13,7 +13,7 @@ async function startCheckIn(visit, event, door, node) {
 }
 const resultHeading = (page) => page.locator(".verdict h1").textContent();
 
-/** Two doors on different nodes scan the same ticket at once. One admits the guests, and the other reports a duplicate. */
+/** Two doors on different nodes scan the same ticket at once. One admits the guest, and the other reports a duplicate. */
 exports.once = async (tools) => {
     const { visit, command, show } = box(tools);
     const event = await show("Twelfth Night"), orders = [];
@@ -26,14 +26,15 @@ exports.once = async (tools) => {
         assert.equal(responses.filter((one) => one.code === "CONFLICT").length, 2, JSON.stringify(responses));
     }
     const doors = await Promise.all([startCheckIn(visit, event, "north", 1), startCheckIn(visit, event, "south", 2)]);
-    await Promise.all(doors.map((page) => page.goto(page.url().replace(/door$/, `door/${orders[0].order}`))));
+    const [{ code }] = (await command("tickets", { order: orders[0].order })).tickets;
+    await Promise.all(doors.map((page) => page.goto(page.url().replace(/staff\/door$/, `t/${code}`))));
     const headings = await Promise.all(doors.map(resultHeading));
-    assert.deepEqual([...headings].sort(), ["Admit 2", "Already checked in"]);
+    assert.deepEqual([...headings].sort(), ["Admit 1", "Already checked in"]);
 
     // Reloading the successful page repeats the same request, so it must not count as a second check-in.
-    const first = doors[headings.indexOf("Admit 2")];
+    const first = doors[headings.indexOf("Admit 1")];
     await first.reload();
-    assert.equal(await resultHeading(first), "Admit 2");
+    assert.equal(await resultHeading(first), "Admit 1");
 };
 
 /** A handheld scanner types the ticket's code and presses Enter, possibly with a different keyboard layout. */
@@ -50,18 +51,30 @@ exports.scans = async (tools) => {
         await page.locator(".verdict h1", { hasText: word }).waitFor();
         await page.waitForFunction(() => document.activeElement?.id === "ticket");
     }
-    await scan(`${urls[0]}/orders/${order}`, "Admit 3");
-    await page.getByText("3 of 4 checked in").or(page.getByText("3 of 3 checked in")).first().waitFor();
-    await page.getByRole("button", { name: "C2: admitted" }).click(); // This guest has not arrived yet.
-    await page.getByRole("button", { name: "C2: not admitted" }).waitFor();
-    await page.locator("#ticket").focus();
-    await scan(`httpsÖ--theatre.example-orders-${order.toLowerCase()}`, "Already checked in");
-    await page.getByRole("button", { name: "Admit C2" }).click();
-    await page.getByRole("heading", { name: "Admit 3" }).waitFor();
-    await page.locator("#ticket").focus();
-    await scan(tomorrow.order, "Wrong event");
+    const codesOf = async (/** @type {string} */ id) => (await command("tickets", { order: id })).tickets.map((one) => one.code);
+    const [first, second] = await codesOf(order);
+    await scan(`${urls[0]}/t/${first.replaceAll("-", "")}`, "Admit 1");
+    await page.getByText("1 of 3 in this order have arrived.").waitFor();
+    await scan(`httpsÖ--theatre.example-t-${first.replaceAll("-", "").toLowerCase()}`, "Already checked in");
+    await command("reissue", { order });
+    await scan(second, "Void ticket");
+    await scan((await codesOf(tomorrow.order))[0], "Wrong event");
     await scan(held.order, "Not paid");
     await scan("https://theatre.example/orders/N0SUCHT1CKET0", "Ticket not found");
+    await scan((await codesOf((await book({ seats: ["C5"], unpaid: true })).order))[0], "Collect €30.00");
+    if (process.env.SCREENSHOT) await page.screenshot({ path: process.env.SCREENSHOT });
+
+    // An order's ID is not a ticket, but staff can admit the order without its tickets.
+    const party = await book({ seats: ["B1", "B2"] });
+    await scan(`${urls[0]}/orders/${party.order}`, "Not a ticket");
+    await page.getByRole("link", { name: "Admit without tickets" }).click();
+    await page.getByRole("heading", { name: "Admit 2" }).waitFor();
+    await page.getByRole("button", { name: "B2: admitted" }).click(); // This guest has not arrived yet.
+    await page.getByRole("button", { name: "B2: not admitted" }).waitFor();
+    await page.locator("#ticket").focus();
+    await scan("B1", "Already checked in");
+    await page.getByRole("button", { name: "Admit B2" }).click();
+    await page.getByRole("heading", { name: "Admit 2" }).waitFor();
 };
 
 /** Finds an order by name, email address, customer ID, order ID, ticket URL and seat, and then checks it in. */

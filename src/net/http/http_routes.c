@@ -14,6 +14,7 @@
 
 #include "base/json_read.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/endpoints/http_ticket.h"
 #include "net/http/reading/named_arguments.h"
 
 struct route;
@@ -110,6 +111,13 @@ static void run_page(struct http_exchange *x, const struct route *r, const struc
     page_serve(x, r->file != NULL ? span_of(r->file) : parts[0]);
 }
 
+static void run_ticket_image(struct http_exchange *x, const struct route *r,
+                             const struct span *parts)
+{
+    (void)r;
+    ticket_image_serve(x, parts[0]);
+}
+
 /* ---- The table ---------------------------------------------------------------------------- */
 
 /* The first matching route handles the request. */
@@ -136,6 +144,8 @@ static const struct route routes[] = {
     { "GET", "/", run_page, .file = "shop.html" },
     { "GET", "/events/*", run_page, .file = "shop.html" },
     { "GET", "/orders/*", run_page, .file = "shop.html" },
+    { "GET", "/t/*", run_page, .file = "shop.html" },
+    { "GET", "/t/*/qr.svg", .run = run_ticket_image },
     { "POST", "/", run_plain, .handler = page_redirect },
     { "POST", "/events/*", run_plain, .handler = page_redirect },
     { "POST", "/orders/*", run_plain, .handler = page_redirect },

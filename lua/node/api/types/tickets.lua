@@ -31,4 +31,20 @@ object("FoundTicket", "The ticket that a code identifies. For an order's ID, it 
     INDEX,
 })
 
+object("WebhookAdmission", "The `data` of a webhook message about a check-in.", {
+    { "order", "string", "The order's ID." },
+    EVENT,
+    { "seats", "AdmittedPlace[]", "The tickets that were checked in." },
+    { "door?", "string", "The name of the entrance." },
+    { "undo?", "boolean", "True if their check-in was undone." },
+    { "places", "integer", "The number of tickets that the order has for the event." },
+    { "admitted", "integer", "The number of those that are now checked in." },
+    { "balance?", "money", "The amount that is still to be paid. Only if the order is not fully paid." },
+    { "currency?", "string", "The currency of `balance`." },
+})
+
+object("AdmittedPlace", "A seat, or several places in an area, whose check-in has changed.", {
+    extends = "ScannedTicket", { "count?", "integer", "The number of places. Only for an area." },
+})
+
 return true

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/json_read.h"
 #include "base/text.h"
+#include "cluster/core/feature.h"
 #include "net/http/shop/http_shop.h"
 #include "sandbox/qr_code.h"
 
@@ -79,6 +80,9 @@ void shop_settings(struct http_exchange *x)
     put_text(&b, "time_zone", shop->time_zone, local_time_zone(zone));
     json_put_key(&b, "staff");
     buf_printf(&b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
+    json_field_bool(&b, "ticket_codes",
+                    cluster_feature_level(service_cluster(x->conn->server->o.service)) >=
+                        LEVEL_ORDERS_AND_PLUGINS);
     put_other_nodes(&b, x);
     buf_put_u8(&b, '}');
     if (!x->shop->had_cookie) {

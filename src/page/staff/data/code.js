@@ -1,6 +1,7 @@
-/* Fetches the QR code for an order's ticket from the node. */
+/* Gets the tickets of an order and their QR codes from the node. */
 import { publicPath } from "../../shared/paths.js";
 import { tabStore } from "../../shared/storage.js";
+import { runCommand } from "./ask.js";
 
 // A node may serve QR codes through the API or through the shop. The prefix that works is remembered.
 let prefixes = ["/v1", "/shop"];
@@ -22,4 +23,13 @@ export async function fetchQrCode(order) {
         }
     }
     return null;
+}
+
+const LEVEL_WITH_TICKETS = 3;
+let hasCodes = false;
+
+/** Returns whether the cluster gives each ticket its own code. During an upgrade, an order's ID is still its ticket. */
+export async function hasTicketCodes() {
+    hasCodes ||= (await runCommand("status")).feature_level >= LEVEL_WITH_TICKETS;
+    return hasCodes;
 }

@@ -118,12 +118,15 @@ export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many
 export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "released",
     cancelled: "cancelled", expired: "expired" });
 
-// Matches the order URL in a ticket's QR code. Any separator is accepted, because a scanner that is set to another keyboard
+// Matches /t/CODE or /orders/ID in a QR code. Any separator is accepted, because a scanner that is set to another keyboard
 // layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".
-const TICKET = /^.*\borders[^\p{L}\p{N}]([0-9a-z]+)/iu;
+const TICKET = /^.*\b(?:orders|t(?=.[0-9a-z]{20}$))[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
 /** @param {string} text */
 export const isTicket = (text) => TICKET.test(text);
 
-/** Extracts the order ID from a scanned ticket URL or from typed text. @param {string} text */
+/** Returns whether the text has the form of a ticket's own code, rather than of an order ID. @param {string} text */
+export const isTicketCode = (text) => /^[0-9a-z]{20}$/i.test(text.replace(/[- ]/g, ""));
+
+/** Extracts the ticket's code or the order ID from a scanned ticket URL or from typed text. @param {string} text */
 export const ticketOf = (text) => (TICKET.exec(text)?.[1] ?? text.trim()).toUpperCase();

@@ -2,8 +2,10 @@
  * and admits the guests. The result is shown as text, an icon and a color, large enough to read at arm's length. */
 import { randomKey, Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
 import { runCommand, fetchAll, orderAt } from "../data/ask.js";
-import { isTicket, isToday, nameOf, placeName, placeNames, shortTime, startOf, ticketOf, titleOf,
+import { hasTicketCodes } from "../data/code.js";
+import { isTicket, isTicketCode, isToday, nameOf, placeName, placeNames, shortTime, startOf, ticketOf, titleOf,
     localizeTimes } from "../data/words.js";
 import { loadCheckInSession, saveCheckInSession } from "../login.js";
 import { staffUrl, navigate, poll } from "../parts/go.js";
@@ -13,22 +15,51 @@ import { runAction, hintOf, errorBox } from "../parts/problem.js";
 /** @typedef {import("../login.js").CheckInSession} CheckInSession */
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Event} Event */
-/** An order's check-in status, as returned by `admit` and `admissions`.
+/** An order's check-in status, as returned by `scan`, `admit` and `admissions`.
  * @typedef {{ order: string, event: string, customer: string, places: number, admitted: number,
+ *   balance?: number, currency?: string, ticket?: { seat: string, type?: string },
  *   seats: { seat: string, type?: string, count?: number, admitted: number, admitted_at?: number, door?: string }[] }} Party */
 
 const COUNT_EVERY_MS = 10000;
+const SIGNS = { go: "✓", due: "!", stop: "✕" };
+
+/** Returns the URL that checks in a whole order without its tickets. @param {string} order */
+const overrideUrl = (order) => `${staffUrl("door", order)}?override`;
 
 /** Returns the large result panel, and announces its heading to screen readers.
- * @param {"go"|"stop"} className @param {string} word @param {...import("../../shared/dom.js").Child} more */
+ * @param {keyof typeof SIGNS} className @param {string} word @param {...import("../../shared/dom.js").Child} more */
 function resultPanel(className, word, ...more) {
     announce(word, "assertive");
     return h("section", { class: `verdict ${className}`, "aria-label": word },
-        h("p", { class: "sign", "aria-hidden": "true" }, className === "go" ? "✓" : "✕"),
+        h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]),
         h("h1", null, word), ...more);
 }
 
-/** Returns the result panel for a successful check-in. Each seat is a button that undoes or repeats its check-in.
+/** Returns the result panel for people who were checked in. If their order is not fully paid, the panel asks for the money first.
+ * @param {Party} party @param {number} count @param {Order|null} order @param {...import("../../shared/dom.js").Child} more */
+function successPanel(party, count, order, ...more) {
+    const name = order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
+    if (!party.balance) return resultPanel("go", `Admit ${count}`, name, ...more);
+    return resultPanel("due", `Collect ${money(party.balance, party.currency ?? null)}`,
+        h("p", null, `The order is not fully paid. Then admit ${count}.`), name, ...more,
+        h("p", null, h("a", { class: "button", href: staffUrl("orders", party.order) }, "View order")));
+}
+
+/** Returns the result panel for one scanned ticket, with a button that undoes the scan.
+ * @param {string} code @param {Party} party @param {Order|null} order */
+function scannedPanel(code, party, order) {
+    const errorSlot = h("div"), undo = h("button", null, "Undo check-in");
+    undo.onclick = () => runAction(undo, errorSlot, async () => {
+        await runCommand("usher:scan", { code, undo: true });
+        navigate(staffUrl("door"));
+    });
+    return successPanel(party, 1, order,
+        party.ticket && h("p", { class: "who" }, h("strong", null, placeName(party.ticket))),
+        party.places > 1 && h("p", null, `${party.admitted} of ${party.places} in this order have arrived.`),
+        h("p", null, undo), errorSlot);
+}
+
+/** Returns the result panel for the check-in of a whole order. Each seat is a button that undoes or repeats its check-in.
  * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
 function admittedPanel(session, party, order) {
     const errorSlot = h("div"), seats = h("ul", { class: "seats" });
@@ -46,21 +77,25 @@ function admittedPanel(session, party, order) {
         }));
     }
     draw(party);
-    return resultPanel("go", `Admit ${party.admitted}`,
-        order && h("p", { class: "who" }, h("bdi", null, nameOf(order))),
-        seats, errorSlot, party.places > 1
+    return successPanel(party, party.admitted, order, seats, errorSlot, party.places > 1
             && h("p", { class: "small" }, "If someone has not arrived, tap their seat to undo the check-in."));
 }
 
 /** Returns the result panel that explains why a check-in failed.
- * @param {unknown} error @param {Order|null} order @param {Map<string, Event>} events */
-function rejectionPanel(error, order, events) {
+ * @param {unknown} error @param {Order|null} order @param {Event|undefined} other The event that the ticket is for. */
+function rejectionPanel(error, order, other) {
     if (!(error instanceof Problem)) return resultPanel("stop", "Check-in failed", errorBox(error));
     const detail = localizeTimes(error.detail);
+    if (error.code === "DENIED" && order === null) return resultPanel("stop", "Void ticket",
+        h("p", null, "This ticket was cancelled, given to someone else or replaced by a new one."));
+    if (error.code === "DENIED" && order) return resultPanel("stop", "Not a ticket",
+        h("p", null, "This is an order number. Ask for the tickets, or check that this person is the customer:"),
+        h("p", { class: "who" }, h("bdi", null, nameOf(order))),
+        h("p", null, h("a", { class: "button", href: overrideUrl(order.order) }, "Admit without tickets")));
     if (order === null && error.code === "NOTFOUND") return resultPanel("stop", "Ticket not found",
-        h("p", null, "This code does not match any order."));
+        h("p", null, "This code does not match any ticket."));
     if (error.code === "NOTFOUND" && order) {
-        const other = events.get(order.seats[0]?.event), start = other && startOf(other);
+        const start = other && startOf(other);
         return resultPanel("stop", "Wrong event", h("p", { class: "who" }, other ? titleOf(other) : order.seats[0]?.event),
             start && h("p", null, shortTime(start)));
     }
@@ -83,15 +118,28 @@ function visitKey() {
     return key;
 }
 
-/** Checks in an order and returns the result panel.
- * @param {string} id @param {CheckInSession} session @param {Map<string, Event>} events */
-async function checkIn(id, session, events) {
-    const values = { order: id, event: session.event, door: session.door || undefined };
-    const [party, order] = await Promise.all([
-        runCommand("admit", values, { key: visitKey() }).catch((error) => error),
-        runCommand("order", { order: id }).catch(() => null),
-    ]);
-    return party instanceof Error ? rejectionPanel(party, order, events) : admittedPanel(session, party, order);
+/** Checks in the ticket with this code and returns the result panel.
+ * @param {string} code @param {CheckInSession} session @param {Map<string, Event>} events */
+async function checkInTicket(code, session, events) {
+    const party = await runCommand("usher:scan", { code, event: session.event, door: session.door || undefined },
+        { key: visitKey() }).catch((error) => error);
+    const ticket = party instanceof Error ? await runCommand("usher:ticket", { code }).catch(() => null) : party;
+    const order = ticket && await runCommand("order", { order: ticket.order }).catch(() => null);
+    return party instanceof Error ? rejectionPanel(party, order, events.get(ticket?.event)) : scannedPanel(code, party, order);
+}
+
+/** Checks in a whole order and returns the result panel. Without `override`, the node decides whether the ID counts as a ticket.
+ * @param {string} id @param {boolean} override @param {CheckInSession} session @param {Map<string, Event>} events */
+async function checkInOrder(id, override, session, events) {
+    const values = { event: session.event, door: session.door || undefined }, options = { key: visitKey() };
+    const admitted = override || !await hasTicketCodes() ? runCommand("admit", { order: id, ...values }, options)
+        : runCommand("usher:scan", { code: id, ...values }, options);
+    const [party, order] = await Promise.all([admitted.catch((error) => error),
+        runCommand("order", { order: id }).catch(() => null)]);
+    if (!(party instanceof Error)) return admittedPanel(session, party, order);
+    const panel = rejectionPanel(party, order, events.get(order?.seats[0]?.event));
+    panel.append(await admitRemainingButton(id, session) ?? "");
+    return panel;
 }
 
 /** Returns a button that admits the remaining guests of an order, or null unless the order is partly checked in.
@@ -112,7 +160,7 @@ async function admitRemainingButton(id, session) {
     return place;
 }
 
-/** Returns the form that finds a ticket by order ID, seat or name. Handheld scanners also type into its field.
+/** Returns the form that finds a ticket by its code, or an order by ID, seat or name. Handheld scanners also type into its field.
  * @param {CheckInSession} session */
 function lookupForm(session) {
     const field = h("input", { type: "search", id: "ticket", autocomplete: "off", autocapitalize: "characters",
@@ -123,14 +171,14 @@ function lookupForm(session) {
     const find = () => runAction(button, errorSlot, async () => {
         const text = field.value.trim();
         if (!text) return;
-        if (isTicket(text)) {
+        if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // A name can also have 20 letters.
             navigate(staffUrl("door", ticketOf(text)));
             return;
         }
-        const exact = await runCommand("order", { order: text.toUpperCase() }).catch(() => null)
-            ?? await orderAt(session.event, text.toUpperCase()).catch(() => null);
+        const byId = await runCommand("order", { order: text.toUpperCase() }).catch(() => null);
+        const exact = byId ?? await orderAt(session.event, text.toUpperCase()).catch(() => null);
         if (exact) {
-            navigate(staffUrl("door", exact.order));
+            navigate(byId ? staffUrl("door", exact.order) : overrideUrl(exact.order));
             return;
         }
         document.querySelector(".verdict")?.remove(); // The result on screen belongs to the previous guest.
@@ -138,7 +186,7 @@ function lookupForm(session) {
         const found = orders.filter((order) => nameOf(order).toLocaleLowerCase().includes(text.toLocaleLowerCase())).slice(0, 20);
         fill(errorSlot, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, `No tickets found for “${text}”.`)
             : h("ul", { class: "matches" }, found.map((order) => h("li", null,
-                h("a", { href: staffUrl("door", order.order) },
+                h("a", { href: overrideUrl(order.order) },
                 h("strong", null, h("bdi", null, nameOf(order))), h("span", null, placeNames(order.seats)))))));
     });
     // Focus the field for the next scan, except on touch devices, where the keyboard would cover the result.
@@ -183,7 +231,7 @@ function startForm(events) {
 }
 
 /** @param {import("../staff.js").Context} context */
-export async function open({ params: [id] }) {
+export async function open({ params: [id], query }) {
     const session = loadCheckInSession();
     /** @type {Event[]} */
     const events = await fetchAll("events");
@@ -201,8 +249,9 @@ export async function open({ params: [id] }) {
     } }, "Stop check-in");
     let result = null;
     if (id) {
-        result = await checkIn(id, session, new Map(events.map((one) => [one.event, one])));
-        if (result.classList.contains("stop")) result.append(await admitRemainingButton(id, session) ?? "");
+        const byId = new Map(events.map((one) => [one.event, one]));
+        result = await (isTicketCode(id) ? checkInTicket(id, session, byId)
+            : checkInOrder(id, query.has("override"), session, byId));
         void count.refresh().catch(() => {});
     }
     return { title: id ? "Ticket" : "Door", close: poll(COUNT_EVERY_MS, count.refresh),

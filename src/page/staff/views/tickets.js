@@ -1,9 +1,10 @@
-/* Printable tickets for one order or for a whole event. The QR code holds the order's URL, as on the buyer's own ticket. */
+/* Printable tickets for one order or for a whole event. Each seat and standing place has its own, as in the shop. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
+import { ticketImage } from "../../shared/paths.js";
 import { staffUrl } from "../parts/go.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
-import { fetchQrCode } from "../data/code.js";
+import { fetchQrCode, hasTicketCodes } from "../data/code.js";
 import { dateAndTime, nameOf, placeNames, placesOf, startOf, titleOf } from "../data/words.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -11,16 +12,32 @@ import { dateAndTime, nameOf, placeNames, placesOf, startOf, titleOf } from "../
 
 const CODES_AT_ONCE = 6;
 
-/** @param {Order} order @param {Event} event @param {string} venue @param {string|null} code */
-function ticket(order, event, venue, code) {
-    const places = placesOf(order, event.event);
+/** The contents of one printed ticket: its places at one event, the URL of its QR code, and the text below that.
+ * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string }} Sheet */
+
+/** @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet */
+function ticket(order, event, venue, sheet) {
+    const whole = sheet.caption === order.order || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, venue),
         h("h2", null, h("bdi", null, titleOf(event))),
         h("p", { class: "when" }, dateAndTime(startOf(event))),
-        h("p", { class: "seats" }, placeNames(places)),
-        h("p", { class: "small" }, h("bdi", null, nameOf(order)), order.price > 0 && ` · ${money(order.price, order.currency)}`)),
-    h("figure", null, code ? h("img", { src: code, alt: "Ticket QR code", width: 120, height: 120 }) : null,
-        h("figcaption", { class: "id" }, order.order)));
+        h("p", { class: "seats" }, placeNames(sheet.places)),
+        h("p", { class: "small" }, h("bdi", null, nameOf(order)),
+            whole && order.price > 0 && ` · ${money(order.price, order.currency)}`)),
+    h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: "Ticket QR code", width: 120, height: 120 }) : null,
+        h("figcaption", { class: "id" }, sheet.caption)));
+}
+
+/** Returns the tickets to print for an order. @param {Order} order @returns {Promise<Sheet[]>} */
+async function sheetsOf(order) {
+    if (await hasTicketCodes()) {
+        /** @type {{ tickets: { code: string, event: string, seat: string, type?: string }[] }} */
+        const { tickets } = await runCommand("usher:tickets", { order: order.order });
+        return tickets.map((one) => ({ event: one.event, places: [one], image: ticketImage(one.code), caption: one.code }));
+    }
+    const image = await fetchQrCode(order.order);
+    return [...new Set(order.seats.map((place) => place.event))]
+        .map((event) => ({ event, places: placesOf(order, event), image, caption: order.order }));
 }
 
 /** @param {import("../staff.js").Context} context */
@@ -33,10 +50,11 @@ export async function open({ query, venue }) {
     const events = await Promise.all(ids.map(fetchEvent));
     const sheets = [];
     for (let i = 0; i < orders.length; i += CODES_AT_ONCE) {
-        const some = orders.slice(i, i + CODES_AT_ONCE), codes = await Promise.all(some.map((order) => fetchQrCode(order.order)));
+        const some = orders.slice(i, i + CODES_AT_ONCE), lists = await Promise.all(some.map(sheetsOf));
         for (const [k, order] of some.entries()) {
-            for (const event of events) {
-                if (placesOf(order, event.event).length > 0) sheets.push(ticket(order, event, venue, codes[k]));
+            for (const sheet of lists[k]) {
+                const event = events.find((other) => other.event === sheet.event);
+                if (event) sheets.push(ticket(order, event, venue, sheet));
             }
         }
     }

@@ -1,0 +1,34 @@
+--- Tickets that a released version has sold show only their order's ID, and must still admit after an upgrade.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+
+for _, release in ipairs(require "spec.support.released") do
+    describe("tickets sold by version " .. release.version, function()
+        it("admit by their order's ID until the order is given away or reissued", function()
+            local c = cluster.new { n = 1, program = release.program }
+            finally(function() c:close() end)
+            c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+            local function book(...) return c:must(1, "book", "1", "ann", ...).order end
+            local kept, given, reissued, changed = book("A1", "A2"), book "A3", book "A4", book("A5", "A6", "A7")
+            local held = c:must(1, "hold", "1", "ann", "A8").order
+            assert.equal(0, c:stop(1))
+            c.nodes[1].program = nil
+            c:start(1)
+            c:ready()
+            process.wait_for("feature level 3", 20, function() return c:must(1, "status").feature_level >= 3 end)
+
+            local code = c:must(1, "tickets", kept).tickets[1].code
+            assert.equal(2, c:must(1, "scan", kept).admitted)
+            assert.matches("^CONFLICT ", select(2, c:call(1, "scan", code)))
+            c:must(1, "give", given, "bob")
+            c:must(1, "reissue", reissued)
+            c:must(1, "confirm", held)
+            c:must(1, "cancel", changed, "A5")
+            local part = c:must(1, "split", changed, "A7").orders[2].order
+            for _, id in ipairs { given, reissued, held, part, book "A9" } do
+                assert.matches("^DENIED ", select(2, c:call(1, "scan", id)))
+            end
+            assert.equal(1, c:must(1, "scan", changed).admitted)
+        end)
+    end)
+end
