@@ -58,7 +58,7 @@ house:refuses("book 1 bob A2", { code = "TAKEN" })
 
 local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices" }
 local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" },
-    { "queue", "On-sale queue" } }
+    { "queue", "On-sale queue" }, { "codes", "Codes" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
 local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",
@@ -68,7 +68,7 @@ local OBJECT_SECTIONS = {
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions BestOptions BestFailure JudgeOptions NearOptions PolicyRecord" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
-    { "Orders", "Order Place OrderLine Refund" },
+    { "Orders", "Order Place Ticket OrderLine Refund" },
     { "Other types", "SeatLike Score Date" },
 }
 
