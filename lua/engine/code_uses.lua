@@ -367,7 +367,7 @@ local HOOKS = {
         update(tx, order)
     end,
     confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
-    refund = function(tx, order, _, entry) gift_cards.refund(tx, order, entry) end,
+    refund = gift_cards.refund,
 }
 
 -- ---- Installation -----------------------------------------------------------------
