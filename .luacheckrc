@@ -10,6 +10,7 @@ files["lua/commands/*.lua"] = { std = "lua54", read_globals = vm }
 files["lua/usher/*.lua"] = { read_globals = vm }
 files["lua/engine"] = { read_globals = vm }
 files["lua/usher/rules/*.lua"] = { read_globals = vm }
+files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail" } }
 files["lua/policy"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 

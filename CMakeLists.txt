@@ -90,7 +90,7 @@ endif()
 file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.lua
      ${PROJECT_SOURCE_DIR}/lua/engine/*.lua ${PROJECT_SOURCE_DIR}/lua/console/*.lua
      ${PROJECT_SOURCE_DIR}/lua/node/*.lua
-     ${PROJECT_SOURCE_DIR}/lua/commands/*.lua
+     ${PROJECT_SOURCE_DIR}/lua/commands/*.lua ${PROJECT_SOURCE_DIR}/lua/plugins/*
      ${PROJECT_SOURCE_DIR}/lua/policy/*.lua ${PROJECT_SOURCE_DIR}/lua/hooks/*.lua
      ${PROJECT_SOURCE_DIR}/lua/scripts/*.lua ${PROJECT_SOURCE_DIR}/lua/scripts/*.json)
 list(FILTER USHER_LUA EXCLUDE REGEX "_spec[.]lua$")

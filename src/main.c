@@ -267,6 +267,10 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "policy") == 0) {
         return client_program(o, policy_main, o->argc, o->argv);
     }
+    if (strcmp(word, "plugin") == 0) {
+        return plugin_is_local(o->argc, o->argv) ? plugin_main(NULL, o->argc, o->argv)
+                                                 : client_program(o, plugin_main, o->argc, o->argv);
+    }
     if (strcmp(word, "plan") == 0) {
         return plan_is_local(o->argc, o->argv) ? plan_main(NULL, o->format, o->argc, o->argv)
                                                : client_program(o, run_plan, o->argc, o->argv);

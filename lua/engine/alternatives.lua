@@ -35,7 +35,7 @@ local function has_seat_rules(tx, event)
     for _, rule in ipairs(tx:settings(event).rules) do
         if rule.seat then return true end
     end
-    return false
+    return require("engine.plugin_runner").seat_rules
 end
 
 -- Returns whether every event has at least `count` free seats, counting those that a move gives up.

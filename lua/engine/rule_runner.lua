@@ -1,10 +1,12 @@
---- Runs a policy's rules on a request, which is called an `ask` (docs/reference/lua-api.md).
+--- Runs the rules of the policy and of plugins on a request, which is called an `ask`
+--- (docs/reference/lua-api.md).
 ---
 --- The C engine builds the ask, calls `judge`, and rejects the request if that returns a rejection. This code must not
 --- change the state, and all of it counts toward the transaction's budget.
 local alternatives = require "engine.alternatives"
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
+local plugins = require "engine.plugin_runner"
 local policy = require "engine.policy"
 
 local M = {}
@@ -196,7 +198,10 @@ local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { m
 
 -- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
 local function raise_rule_error(rule, member, text, ...)
-    error(("the %s of the rule '%s' (%s) "):format(member, rule.name, M.where(rule[member])) .. text:format(...), 0)
+    local where = rule.plugin and rule.where[member] or M.where(rule[member])
+    local message = ("the %s of the rule '%s' (%s) "):format(member, rule.name, where) .. text:format(...)
+    if rule.plugin then rule.fail(message) end
+    error(message, 0)
 end
 
 -- Returns the rejection that a rule's function raised. Any other error value is a bug in the rule and raises an error.
@@ -268,7 +273,7 @@ local function with_defaults(tx, rule, denial)
     out.message = denial.message or rule.message or ("the rule " .. rule.name .. " rejects this request")
     out.hint = denial.hint or rule.hint
     out.rule = denial.rule or rule.name
-    out.policy = tx.policy.version
+    out.policy = not rule.plugin and tx.policy.version or nil
     out.seat = label_of(denial.seat)
     return out
 end
@@ -288,6 +293,7 @@ end
 local function judge_at(tx, ask, event, trace)
     local first
     local rules = tx:settings(event).judges[ask.verb]
+    if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
     for i = 1, #rules do
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
@@ -515,7 +521,9 @@ function M.filter(tx, ask, seat)
         ask.event, ask.plan = event, nil
         M.complete(tx, ask)
     end
-    for _, rule in ipairs(tx:settings(event).judges[ask.verb]) do
+    local rules = tx:settings(event).judges[ask.verb]
+    if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
+    for _, rule in ipairs(rules) do
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
             local ok, yes = pcall(rule.seat, tx, ask, seat)
             if not ok then raised_denial(rule, "seat", yes) end

@@ -86,6 +86,12 @@
 /* The most memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is for
  * requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
+/* Plugins share the policy VM and its table of commands. A name must fit into the nodes' status
+ * reports. lua/engine/plugin.lua and lua/commands/plugins.lua repeat these limits. */
+#define PLUGINS_MAX             32
+#define PLUGIN_COMMANDS_MAX     32
+#define PLUGIN_NAME_BYTES_MAX   32
+#define PLUGIN_LOADED_BYTES_MAX (16u * 1024 * 1024)
 /* The leader records rejected requests for rehearsals. These limit each of its two files, and the
  * data waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)

@@ -54,6 +54,19 @@ const char *policy_name(const struct policy *p);
  * data. */
 bool policy_exhausted(struct policy *p);
 
+/* Loads the enabled plugins of `s`, including their commands, unless the VM already has this
+ * generation (see plugin_store.h) and `reload` is false. Returns whether it loaded them. Plugins
+ * stay loaded when the policy changes. */
+bool policy_load_plugins(struct policy *p, const struct store *s, bool reload);
+/* Returns the generation of the loaded plugins. */
+uint64_t policy_plugins_generation(const struct policy *p);
+/* Returns the name of the first enabled plugin that failed to load and sets *why, or returns NULL.
+ * The hooks and rules of such a plugin fail, so that nothing is sold without them. */
+const char *policy_broken_plugin(const struct policy *p, const struct error **why);
+/* Copies the name of the plugin that caused the latest error to `out`, and forgets it. Returns
+ * false if that error did not come from a plugin. */
+bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1]);
+
 /* The response to one call. Zero it before first use. It can be reused for later calls, which keeps
  * its buffers allocated. Its spans point into the VM and are valid until the VM's next call. */
 struct policy_response {

@@ -157,7 +157,7 @@ local function user_of(options)
     return user
 end
 
-local OPTIONS = { policy = true, kv = true, rows = true, areas = true, charts = true, events = true,
+local OPTIONS = { policy = true, plugins = true, kv = true, rows = true, areas = true, charts = true, events = true,
     orders = true, now = true, seed = true, user = true, feature_level = true }
 
 --- Resets the house to a new store that is filled from its options. The property runner calls this before each run.
@@ -178,6 +178,9 @@ function M.fill(self)
     for _, key in ipairs(sorted(options.kv or {})) do
         run_setup(self, self.vm, "set", key, json.encode(options.kv[key]))
     end
+    for _, plugin in ipairs(options.plugins or {}) do
+        if type(plugin) == "table" and plugin[1] then self:install(plugin[1], plugin[2]) else self:install(plugin) end
+    end
     return self
 end
 
@@ -192,6 +195,8 @@ end
 ---@class HouseOptions
 ---@field policy? string Lua source, or the path of a file or folder, which is looked up next to the spec first. The
 --- default is the `policy.lua` next to the spec, or else the default policy.
+---@field plugins? table The plugins to install after the initial orders. Each is the first argument of `house:install`,
+--- or a list of both its arguments.
 ---@field rows? string[] The rows of the default chart, such as `"A stalls: ....|.."`: the row's name, its category,
 --- and one character per seat. `.` is a free seat, `w` accessible, `c` companion, `r` restricted view, `x` booked and
 --- `#` blocked. A vertical bar is an aisle.
@@ -700,5 +705,6 @@ function House:deploy(policy)
 end
 
 for name, method in pairs(require "usher.test.jobs") do House[name] = method end
+for name, method in pairs(require "usher.test.plugins") do House[name] = method end
 
 return M

@@ -118,6 +118,8 @@ static const struct usage {
       "usher config password         prompt for a password and print its hash for config.lua\n" },
     { "policy", "usher policy test|check|deploy|diff|rehearse PATH, list, show, rollback   (usher "
                 "policy --help)\n" },
+    { "plugin", "usher plugin check|install FOLDER, list, show, set, disable, rollback...   (usher "
+                "plugin --help)\n" },
     { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
               "a seating plan\n" },
     { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   create a new "
@@ -165,6 +167,8 @@ bool usage_show(const char *word)
         bench_usage(stdout);
     } else if (strcmp(word, "policy") == 0) {
         policy_usage(stdout);
+    } else if (strcmp(word, "plugin") == 0) {
+        plugin_usage(stdout);
     } else if (usage != NULL) {
         (void)fputs(usage, stdout);
     }

@@ -32,12 +32,12 @@ struct policy_engine {
     int co_ref;
 
     /* Lua registry references. */
-    int modules;          /* Loaded compiled-in modules, by name. */
     int builtin_commands; /* Tables of the built-in commands, by name. */
     int serve;            /* The function serve() of engine/waiting_list.lua. */
 
-    struct loading *loading;        /* Set while policy_load() is running. */
-    struct loaded_policy candidate; /* The bundle that validate_bundle() is validating. */
+    struct loading *loading;                 /* Set while policy_load() is running. */
+    struct plugins_loading *plugins_loading; /* Set while plugins_load() is running. */
+    struct loaded_policy candidate;          /* The bundle that validate_bundle() is validating. */
     bool no_memory;                /* The memory limit was hit since the last policy_exhausted(). */
     struct error unreported_error; /* The error that policy_failed() will return. */
 
@@ -49,6 +49,7 @@ struct policy_engine {
     struct direct_command direct_book, direct_hold; /* Reset whenever the definitions change. */
     char expiring[ID_BYTES_MAX];                    /* ID of the order being expired. */
     size_t expiring_len;
+    size_t hook_turn; /* Whose `expire` or `tick` hook runs: 0 for the policy, then each plugin. */
     char round[KV_KEY_BYTES_MAX]; /* Key of the waiting list round that was continued last. */
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
@@ -64,6 +65,10 @@ static inline struct policy_engine *engine_of(struct policy *p)
  * details in `e`. A rejection caught by engine_catch_errors() goes into the response instead. Never
  * raises. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e);
+
+/* Runs `f` for a hook that has no client, with `hook_turn` set to `turn`. If it fails, this undoes
+ * its effects and saves the error for policy_failed(). */
+void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn);
 
 /* Begins a call, which invalidates the objects of the previous one and clears the read-only and
  * dry-run flags. `call` and `user` may be NULL. All arguments must stay valid until engine_end().
@@ -101,8 +106,12 @@ bool waiting_find_round(struct policy *p, const struct store *s);
  * progress. */
 void waiting_continue_round(struct policy *p);
 
-/* ---- The `tx` methods for deployed policies (policy_versions.c) ------------------------------ */
+/* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */
 
-extern const luaL_Reg policy_version_methods[]; /* Terminated by a NULL name. */
+extern const luaL_Reg policy_version_methods[]; /* Both lists are terminated by a NULL name. */
+extern const luaL_Reg plugin_version_methods[];
+/* Serializes the table {file name = text} at index `files` as a bundle, sorted by name, and pushes
+ * it as a string. [-0, +1] */
+struct span bundle_push(lua_State *L, int files);
 
 #endif

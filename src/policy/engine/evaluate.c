@@ -135,6 +135,10 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     } else if (out->code == 0 && (out->json.failed || out->fields.failed || out->facts.failed)) {
         out->code = error_set(&out->error, ERR_NOMEM, "out of memory for the response");
     }
+    if (out->code == ERR_INTERNAL && p->plugins.failed[0] != 0) {
+        error_hint(&out->error, "fix the plugin, or turn it off with `plugin disable %s`",
+                   p->plugins.failed);
+    }
     if (out->code != 0) {
         buf_clear(&out->json);
         out->order = out->order2 = span_make(NULL, 0);

@@ -16,7 +16,7 @@ static int run_expire_hook(lua_State *L)
     const struct order *o = store_order(p->store, expiring_id(p));
     if (o != NULL) {
         object_push_order(L, order_id(o));
-        hooks_run(L, HOOK_EXPIRE, lua_gettop(L), NULL, 0);
+        hooks_run_turn(L, HOOK_EXPIRE, lua_gettop(L), engine_of(p)->hook_turn);
     }
     return 0;
 }
@@ -30,26 +30,7 @@ static bool has_expire_hook(const struct policy *p)
             return true;
         }
     }
-    return false;
-}
-
-/* Runs the `expire` hook. If it fails, undoes its effects and saves the error for
- * policy_failed(). */
-static void call_expire_hook(struct policy *p, struct policy_response *out)
-{
-    struct policy_engine *engine = engine_of(p);
-    struct error e;
-    error_clear(&e);
-    size_t mark = store_tx_mark(p->store);
-    int rc = engine_run(p, expire_entry, engine->budget, &e);
-    if (rc == 0 && out->code == 0) {
-        return;
-    }
-    engine->unreported_error = rc != 0 ? e : out->error;
-    error_prefix(&engine->unreported_error, "the hook `expire`");
-    if (p->wrote) {
-        store_tx_undo_to(p->store, mark);
-    }
+    return p->plugins.hooks_count[HOOK_EXPIRE] > 0;
 }
 
 /* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
@@ -63,8 +44,8 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
     if (o != NULL) {
         freed_record_order(p, o);
     }
-    if (has_hook) {
-        call_expire_hook(p, &out);
+    for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
+        engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);
     }
     waiting_serve(p);
     engine_end(p);

@@ -3,12 +3,14 @@
  * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
  * then swaps both in. If the registry rejects a definition because a node command has that name,
  * the old definitions are restored. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object_class.h"
+#include "policy/plugins/plugin_store.h"
 #include "policy/response/response_json.h"
 #include "policy/tx/tx.h"
 #include "sandbox/lua_json.h"
@@ -30,6 +32,7 @@ static int read_bundle(lua_State *L)
     load_bundle(L, l->bundle, &l->active);
     load_defs(L, engine->builtin_commands, &l->defs);
     load_defs(L, l->active.commands, &l->defs);
+    plugins_load_defs(L, &l->defs);
     return 0;
 }
 
@@ -112,21 +115,22 @@ static int replace_defs(struct registry *registry, struct load_defs *defs, struc
     return 0;
 }
 
-/* Reads the command definitions of the active policy, to restore them after a failed load. */
-static int read_old_defs(lua_State *L)
+/* Reads the command definitions of the active policy and the loaded plugins. */
+static int read_active_defs(lua_State *L)
 {
     struct policy *p = vm_of(L);
     struct load_defs *defs = &engine_of(p)->loading->defs;
     load_defs(L, engine_of(p)->builtin_commands, defs);
     load_defs(L, p->active.commands, defs);
+    plugins_load_defs(L, defs);
     return 0;
 }
 
-static void restore_defs(struct policy *p, struct load_defs *defs)
+static void register_active_defs(struct policy *p, struct load_defs *defs)
 {
     struct error ignored;
     error_clear(&ignored);
-    if (engine_run(p, read_old_defs, UINT64_MAX / 2, &ignored) == 0) {
+    if (engine_run(p, read_active_defs, UINT64_MAX / 2, &ignored) == 0) {
         (void)replace_defs(engine_of(p)->registry, defs, &ignored);
     }
 }
@@ -145,7 +149,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
     if (rc == 0) {
         rc = replace_defs(engine->registry, &l->defs, e);
         if (rc != 0 && p->active.sets_count > 0) {
-            restore_defs(p, &l->defs);
+            register_active_defs(p, &l->defs);
         }
     }
     free_defs_from(&l->defs, 0);
@@ -154,6 +158,24 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
     }
     engine->loading = NULL;
     return rc;
+}
+
+/* Recomputes the flags that say which rules and hooks exist, in the policy or in a plugin. */
+static void combine_flags(struct policy *p)
+{
+    const struct loaded_plugins *plugins = &p->plugins;
+    p->active.hooks = false;
+    for (size_t i = 0; i < p->active.sets_count; i++) {
+        struct ruleset *set = &p->active.sets[i];
+        set->seat_rules = set->own_rules.seat || plugins->rules.seat;
+        for (int v = 0; v < VERBS; v++) {
+            set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];
+        }
+        for (int h = 0; h < HOOK_TICK; h++) {
+            p->active.hooks =
+                p->active.hooks || set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0;
+        }
+    }
 }
 
 /* Extra memory allowed during a load, so that a new bundle loads even if the old one has filled the
@@ -173,9 +195,35 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
         p->active = l.active;
         p->active.version = version;
         load_free(p, &old);
+        combine_flags(p);
     }
     p->sb.memory_max -= LOAD_EXTRA_BYTES;
     return rc;
+}
+
+bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
+{
+    struct policy_engine *engine = engine_of(p);
+    uint64_t generation = plugins_generation(s);
+    if (generation == p->plugins.generation && (!reload || generation == 0)) {
+        return false;
+    }
+    struct loading l;
+    memset(&l, 0, sizeof(l));
+    p->sb.memory_max += LOAD_EXTRA_BYTES;
+    if (plugins_load(p, s, &l.error) != 0) {
+        (void)snprintf(p->plugins.broken, sizeof p->plugins.broken, "(all)");
+        p->plugins.load_error = l.error;
+    }
+    p->plugins.generation = generation;
+    combine_flags(p);
+    engine->loading = &l;
+    engine->direct_book.def = engine->direct_hold.def = NULL;
+    register_active_defs(p, &l.defs);
+    free_defs_from(&l.defs, 0);
+    engine->loading = NULL;
+    p->sb.memory_max -= LOAD_EXTRA_BYTES;
+    return true;
 }
 
 /* ---- Accessors ------------------------------------------------------------------------------- */
@@ -185,6 +233,21 @@ uint32_t policy_version(const struct policy *p) { return p->active.version; }
 const char *policy_name(const struct policy *p)
 {
     return p->active.name != NULL ? p->active.name : "";
+}
+
+uint64_t policy_plugins_generation(const struct policy *p) { return p->plugins.generation; }
+
+const char *policy_broken_plugin(const struct policy *p, const struct error **why)
+{
+    *why = &p->plugins.load_error;
+    return p->plugins.broken[0] != 0 ? p->plugins.broken : NULL;
+}
+
+bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
+{
+    memcpy(out, p->plugins.failed, sizeof p->plugins.failed);
+    p->plugins.failed[0] = 0;
+    return out[0] != 0;
 }
 
 bool policy_exhausted(struct policy *p)
@@ -225,6 +288,10 @@ static int open_vm(lua_State *L)
 {
     object_classes_open(L);
     tx_open(L, policy_version_methods);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    (void)luaL_getmetafield(L, -1, "__index");
+    object_add_methods(L, plugin_version_methods);
+    lua_pop(L, 2);
     (void)lua_json_open(L, render_object);
     sandbox_lock(L);
     sandbox_set_global(L, "json");
@@ -295,7 +362,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;
     engine->operator_ms_max = o->operator_ms_max;
     engine->co_ref = LUA_NOREF;
-    p->active.commands = engine->candidate.commands = LUA_NOREF;
+    p->active.commands = engine->candidate.commands = p->plugins.commands = LUA_NOREF;
     random_init(&p->random, o->seed);
     int rc = open_policy(p, o, e);
     if (rc != 0) {

@@ -6,6 +6,7 @@
  * - The budget hook suspends the coroutine in the middle of a script. It is replaced, not resumed.
  * - An error escapes because memory or C stack ran out. The coroutine is dead and is replaced. */
 #include <lauxlib.h>
+#include <string.h>
 
 #include "policy/engine/engine.h"
 #include "policy/response/response.h"
@@ -59,6 +60,14 @@ static void set_budget_error(const struct sandbox *sb, uint64_t budget, struct e
     error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
 
+/* Adds the plugin's name to the error of a run in which a plugin has exhausted a limit. */
+static void name_exhausting_plugin(struct policy *p, struct error *e)
+{
+    if (p->plugins.exhausted && e != NULL && e->code == ERR_INTERNAL) {
+        error_prefix(e, "plugin %s", p->plugins.failed);
+    }
+}
+
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
@@ -70,11 +79,13 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     lua_settop(co, 0);
     lua_pushcfunction(co, f);
     p->sb.cpu_ms_max = cpu_ms_max(p);
+    p->plugins.exhausted = false;
     sandbox_arm(&p->sb, co, budget);
     int status = lua_resume(co, p->sb.L, 0, &results);
     sandbox_disarm(co);
     engine->no_memory = engine->no_memory || p->sb.no_memory;
     if (status == LUA_OK && !p->sb.over) {
+        name_exhausting_plugin(p, p->out != NULL ? &p->out->error : NULL);
         lua_settop(co, 0);
         return 0;
     }
@@ -84,8 +95,31 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
         const char *why = lua_type(co, -1) == LUA_TSTRING ? lua_tostring(co, -1) : "unknown error";
         (void)error_set(e, ERR_INTERNAL, "%s", why);
     }
+    name_exhausting_plugin(p, e);
     (void)replace_coroutine(engine, NULL);
     return ERR_INTERNAL;
+}
+
+void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
+{
+    struct policy_engine *engine = engine_of(p);
+    struct error e;
+    error_clear(&e);
+    size_t mark = store_tx_mark(p->store);
+    uint32_t freed = p->freed.count;
+    char earlier[sizeof p->plugins.failed];
+    (void)policy_failed_plugin(p, earlier);
+    engine->hook_turn = turn;
+    p->out->code = 0;
+    int rc = engine_run(p, f, engine->budget, &e);
+    if (rc == 0 && p->out->code == 0) {
+        memcpy(p->plugins.failed, earlier, sizeof earlier);
+        return;
+    }
+    engine->unreported_error = rc != 0 ? e : p->out->error;
+    error_prefix(&engine->unreported_error, "the hook `%s`", hook_names[hook]);
+    store_tx_undo_to(p->store, mark);
+    p->freed.count = freed;
 }
 
 /* ---- Beginning and ending a call ------------------------------------------------------------- */
@@ -108,6 +142,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
+    if (call != NULL) { /* Errors outside of requests are collected after several calls. */
+        p->plugins.failed[0] = 0;
+    }
 }
 
 void engine_end(struct policy *p)

@@ -14,34 +14,28 @@
  * meanwhile. */
 #define SERVED_MAX  8
 
-static int tick_hook_ref(const struct policy *p)
+static bool has_tick_hook(const struct policy *p)
 {
-    return p->active.sets_count > 0 ? p->active.sets[0].hooks[HOOK_TICK] : LUA_NOREF;
+    return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
 }
 
 static int run_tick_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, tick_hook_ref(p));
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-    lua_call(L, 1, 0);
+    if (hooks_push_global(L, HOOK_TICK, engine_of(p)->hook_turn)) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_call(L, 1, 0);
+    }
     return 0;
 }
 
 static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-static void call_tick_hook(struct policy *p)
+/* Runs the `tick` hooks of the policy and the plugins. One that fails is undone alone. */
+static void call_tick_hooks(struct policy *p)
 {
-    struct policy_engine *engine = engine_of(p);
-    struct error e;
-    error_clear(&e);
-    size_t mark = store_tx_mark(p->store);
-    int rc = engine_run(p, tick_entry, engine->budget, &e);
-    if (rc != 0 || p->out->code != 0) {
-        engine->unreported_error = rc != 0 ? e : p->out->error;
-        error_prefix(&engine->unreported_error, "the hook `tick`");
-        store_tx_undo_to(p->store, mark);
-        p->freed.count = 0;
+    for (size_t turn = 0; turn <= p->plugins.hooks_count[HOOK_TICK]; turn++) {
+        engine_run_hook(p, tick_entry, HOOK_TICK, turn);
     }
 }
 
@@ -63,7 +57,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
     if (ev == NULL) {
-        call_tick_hook(p);
+        call_tick_hooks(p);
     } else {
         p->freed.event[p->freed.count++] = ev->number;
     }
@@ -135,7 +129,7 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     int served = 0;
     if (begin) {
         engine->tick_cursor_len = 0;
-        more = tick_hook_ref(p) == LUA_NOREF || run_tick_transaction(p, &t, NULL);
+        more = !has_tick_hook(p) || run_tick_transaction(p, &t, NULL);
     }
     while (more) {
         if (!next_list(engine, s, &id)) {
@@ -157,7 +151,7 @@ static bool set_found(void *arg, const struct kv *kv)
 
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
-    bool any = tick_hook_ref(p) != LUA_NOREF;
+    bool any = has_tick_hook(p);
     if (!any) {
         store_keys(s, span_of(WAIT_PREFIX), span_make(NULL, 0), set_found, &any);
     }

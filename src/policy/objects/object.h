@@ -21,7 +21,7 @@ struct object {
     uint32_t number; /* The seat, row or area number. Places mark areas with PLACE_AREA. */
     uint32_t count;  /* For a place, the number of tickets. */
     int64_t price;   /* For a place, its total price. */
-    char id[];       /* For an order, its ID. */
+    char id[];       /* For an order, its ID. For a plugin's `tx`, the plugin's name. */
 };
 
 void object_push_event(lua_State *L, const struct event *ev);
@@ -38,6 +38,12 @@ void object_push_json(lua_State *L, const struct buf *text);
 struct object *object_check(lua_State *L, int index, enum object_kind kind);
 /* Checks that the first argument of a `tx` method is `tx`. */
 static inline void object_check_tx(lua_State *L) { (void)object_check(L, 1, OBJECT_TX); }
+/* Returns the name of the plugin whose `tx` is the first argument, or "" for the policy's. */
+static inline struct span object_tx_owner(lua_State *L)
+{
+    const struct object *tx = object_check(L, 1, OBJECT_TX);
+    return span_make(tx->id, tx->id_len);
+}
 /* Returns the object at `index`, even if its call has ended, or NULL if the value is not an object
  * of this kind. Does not raise. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind);

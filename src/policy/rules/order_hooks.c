@@ -37,21 +37,44 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
-static void run_hook(lua_State *L, const struct ruleset *set, enum hook hook, int order,
-                     int removed, int other)
+/* Pops a hook's function and calls it. `removed` and `other` are stack indices, or 0. [-1, +0] */
+static void call_hook(lua_State *L, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.hook_depth >= POLICY_HOOK_DEPTH_MAX) {
         luaL_error(L, "hooks are nested more than %d deep", POLICY_HOOK_DEPTH_MAX);
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, set->hooks[hook]);
+    int function = lua_gettop(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, order);
-    lua_pushvalue(L, removed);
+    if (removed != 0) {
+        lua_pushvalue(L, removed);
+    }
     if (other != 0) {
         lua_pushvalue(L, other);
     }
-    rules_call_nested(L, other != 0 ? 4 : 3, 0, &p->rule_state.hook_depth);
+    rules_call_nested(L, lua_gettop(L) - function, 0, &p->rule_state.hook_depth);
+}
+
+static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->plugins.hooks[hook]);
+    lua_rawgeti(L, -1, (lua_Integer)turn);
+    lua_remove(L, -2);
+}
+
+/* Pushes a copy of the list at stack index `list`. [-0, +1] */
+static void push_copy(lua_State *L, int list)
+{
+    int count = (int)lua_rawlen(L, list);
+    lua_createtable(L, count, 0);
+    for (int i = 1; i <= count; i++) {
+        lua_rawgeti(L, list, i);
+        lua_rawseti(L, -2, i);
+    }
+    if (lua_getmetatable(L, list)) {
+        lua_setmetatable(L, -2);
+    }
 }
 
 static bool contains_ruleset(const struct ruleset *const *list, size_t n, const struct ruleset *set)
@@ -82,22 +105,86 @@ static size_t collect_rulesets(lua_State *L, enum hook hook, const struct order 
     return n;
 }
 
+/* Runs a hook for the participants from `first` to `last` (see hooks_run_turn()). */
+static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
+                      int other, size_t first, size_t last)
+{
+    /* Collect the rulesets first, because a hook may change or delete the order. */
+    const struct ruleset *sets[ORDER_HOOKS_MAX];
+    size_t n = first == 0 ? collect_rulesets(L, hook, object_order(L, order), sets) : 0;
+    if (n == 0 && last == 0) {
+        return;
+    }
+    int top = lua_gettop(L), list = 0;
+    luaL_checkstack(L, 10, NULL);
+    if (hook != HOOK_BOOKED) {
+        push_removed_places(L, order, removed);
+        list = top + 1;
+    }
+    /* Each participant but the last gets a copy of the list, because it may change it. */
+    for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {
+        if (list != 0 && turn < last) {
+            push_copy(L, list);
+        }
+        int own = list != 0 ? lua_gettop(L) : 0;
+        for (size_t i = 0; i < (turn == 0 ? n : 1); i++) {
+            if (turn == 0) {
+                lua_rawgeti(L, LUA_REGISTRYINDEX, sets[i]->hooks[hook]);
+            } else {
+                push_plugin_hook(L, hook, turn);
+            }
+            call_hook(L, order, own, other);
+        }
+        lua_settop(L, list != 0 ? list : top);
+    }
+    lua_settop(L, top);
+}
+
+/* Returns whether the order at stack index `order` exists and is booked. */
+static bool is_booked(lua_State *L, int order)
+{
+    const struct object *object = object_check(L, order, OBJECT_ORDER);
+    const struct order *o = store_order(vm_store(L), span_make(object->id, object->id_len));
+    return o != NULL && o->status == ORDER_BOOKED;
+}
+
+static bool has_booked_hook(const struct policy *p)
+{
+    bool any = p->plugins.hooks_count[HOOK_BOOKED] > 0;
+    for (size_t i = 0; !any && i < p->active.sets_count; i++) {
+        any = p->active.sets[i].hooks[HOOK_BOOKED] != LUA_NOREF;
+    }
+    return any;
+}
+
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
-    if (!vm_of(L)->active.hooks) {
+    const struct policy *p = vm_of(L);
+    if (!p->active.hooks) {
         return;
     }
     order = lua_absindex(L, order);
-    /* Collect the rulesets first, because a hook may change or delete the order. */
-    const struct ruleset *sets[ORDER_HOOKS_MAX];
-    size_t n = collect_rulesets(L, hook, object_order(L, order), sets);
-    if (n == 0) {
-        return;
+    /* If a `take` hook confirms a hold, that confirmation runs `booked`. */
+    bool booked =
+        (hook == HOOK_TAKE || hook == HOOK_CONFIRM) && has_booked_hook(p) && is_booked(L, order);
+    run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
+    if (booked && is_booked(L, order)) {
+        run_turns(L, HOOK_BOOKED, order, NULL, 0, 0, p->plugins.hooks_count[HOOK_BOOKED]);
     }
-    push_removed_places(L, order, removed);
-    int list = lua_gettop(L);
-    for (size_t i = 0; i < n; i++) {
-        run_hook(L, sets[i], hook, order, list, other);
+}
+
+void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
+{
+    run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
+}
+
+bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
+{
+    int own = vm_of(L)->active.sets[0].hooks[hook];
+    if (turn > 0) {
+        push_plugin_hook(L, hook, turn);
+    } else if (own != LUA_NOREF) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, own);
     }
-    lua_settop(L, list - 1);
+    return turn > 0 || own != LUA_NOREF;
 }

@@ -89,12 +89,19 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
 
-/* Runs `hook` for each ruleset that applies to the order at stack index `order`. Errors propagate.
+/* Runs `hook` for each ruleset that applies to the order at stack index `order`, and then for each
+ * plugin. HOOK_BOOKED follows if a take or a confirm has booked the order. Errors propagate.
  *
  * `removed` lists the places that the order lost. NULL means none, or all of them if the order has
  * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
  * customer of a transferred order), or 0. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
+/* Like hooks_run(), but for one participant: `turn` is 0 for the policy, and counts the plugins
+ * that have the hook from 1. [-0, +0] */
+void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
+/* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
+ * and pushes nothing if there is none. */
+bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
 /* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
  * method's own. If an error is raised, all of these effects are undone, even if the script catches
  * it. */

@@ -324,6 +324,7 @@ static int store_run(lua_State *L)
     const struct policy_user *user = check_user(L, 5);
     struct error e;
     error_clear(&e);
+    (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
     if (call_parse(vm->registry, count, words, &b->call, &e) != 0) {
         b->response.code = e.code;
         b->response.error = e;
@@ -350,6 +351,7 @@ static int store_expire(lua_State *L)
     size_t some;
     bool done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
     b->expired = 0;
+    (void)policy_load_plugins(vm->policy, b->store, false);
     do {
         begin_entry(b, now_ms);
         some = policy_expire(vm->policy, b->store, now_ms, b->index, 256, record_transaction, b);
@@ -409,6 +411,16 @@ static int store_emits(lua_State *L)
             lua_rawseti(L, -2, ++n);
         }
     }
+    return 1;
+}
+
+static int store_value(lua_State *L)
+{
+    struct span json;
+    if (!store_kv(store_check_box(L)->store, check_span(L, 2), &json)) {
+        return 0;
+    }
+    push_span(L, json);
     return 1;
 }
 
@@ -555,21 +567,17 @@ static int store_plan(lua_State *L)
     return 1;
 }
 
-static const luaL_Reg store_methods[] = { { "run", store_run },
-                                          { "expire", store_expire },
-                                          { "record", store_record_policy },
-                                          { "emits", store_emits },
-                                          { "check", store_check_all },
-                                          { "status", store_status },
-                                          { "owner", store_owner },
-                                          { "area", store_area_use },
-                                          { "plan", store_plan },
-                                          { "__gc", store_gc },
-                                          { NULL, NULL } };
+static const luaL_Reg store_methods[] = {
+    { "run", store_run },       { "expire", store_expire }, { "record", store_record_policy },
+    { "emits", store_emits },   { "value", store_value },   { "check", store_check_all },
+    { "status", store_status }, { "owner", store_owner },   { "area", store_area_use },
+    { "plan", store_plan },     { "__gc", store_gc },       { NULL, NULL }
+};
 
 /* ---- The library ----------------------------------------------------------------------------- */
 
-static int core_bundle(lua_State *L)
+/* Returns the bundle that `read` makes from the path at index 1, or nil and an error. */
+static int push_read_bundle(lua_State *L, int (*read)(const char *, struct buf *, struct error *))
 {
     const char *path = luaL_checkstring(L, 1);
     struct error e;
@@ -578,12 +586,17 @@ static int core_bundle(lua_State *L)
     struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);
-    if (policy_files_read(path, &owner->scratch, &e) != 0) {
+    if (read(path, &owner->scratch, &e) != 0) {
         return push_failure(L, &e);
     }
     lua_pushlstring(L, (const char *)owner->scratch.data, owner->scratch.len);
     return 1;
 }
+
+static int core_bundle(lua_State *L) { return push_read_bundle(L, policy_files_read); }
+
+/* plugin_bundle(path) returns the bundle of the plugin in a folder, or nil and an error. */
+static int core_plugin_bundle(lua_State *L) { return push_read_bundle(L, plugin_files_read); }
 
 /* bundle_of(text) returns a bundle whose policy.lua is `text`. */
 static int core_bundle_of(lua_State *L)
@@ -625,6 +638,7 @@ int luaopen_usher_house(lua_State *L)
     static const luaL_Reg functions[] = { { "vm", core_vm },
                                           { "store", core_store },
                                           { "bundle", core_bundle },
+                                          { "plugin_bundle", core_plugin_bundle },
                                           { "bundle_of", core_bundle_of },
                                           { "duration", core_duration },
                                           { NULL, NULL } };

@@ -19,6 +19,7 @@
  * - expire(vm, now_ms) expires the holds that are due and returns their number.
  * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
  * - emits() returns the list of {name=, json=} that the last command emitted.
+ * - value(key) returns the JSON text under any key, including an internal one, or nothing.
  * - plan(event_id) returns the event's number, rows and areas, or nothing.
  * - status(event, seat) returns "free", "held" and so on. Both arguments are numbers from plan().
  * - owner(event, seat) returns the order and customer.

@@ -278,6 +278,7 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     if (rc != 0) {
         return rc;
     }
+    (void)policy_load_plugins(h->p, h->s, false); /* Those that were installed at that time. */
     replay_rejections_before_entry(h, index);
     if (head.digest_before != store_digest(h->s)) { /* R1 */
         return error_set(e, ERR_CORRUPT, "entry %llu does not match the preceding state",

@@ -152,21 +152,24 @@ static int tx_forget(lua_State *L)
     return 2;
 }
 
-/* tx:forget_kept(customer, replacement) runs the policy's `forget` hook, and returns whether it
- * found any data. */
+/* tx:forget_kept(customer, replacement) runs the `forget` hooks of the policy and the plugins, and
+ * returns whether any of them found data. */
 static int tx_forget_kept(lua_State *L)
 {
-    struct policy *p = vm_of(L);
+    bool found = false;
     object_check_tx(L);
     lua_settop(L, 3);
-    if (p->active.sets[0].hooks[HOOK_FORGET] == LUA_NOREF) {
-        lua_pushboolean(L, 0);
-        return 1;
+    for (size_t turn = 0; turn <= vm_of(L)->plugins.hooks_count[HOOK_FORGET]; turn++) {
+        if (hooks_push_global(L, HOOK_FORGET, turn)) {
+            for (int i = 1; i <= 3; i++) {
+                lua_pushvalue(L, i);
+            }
+            lua_call(L, 3, 1);
+            found = found || lua_toboolean(L, -1);
+            lua_pop(L, 1);
+        }
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].hooks[HOOK_FORGET]);
-    lua_insert(L, 1);
-    lua_call(L, 3, 1);
-    lua_pushboolean(L, lua_toboolean(L, -1));
+    lua_pushboolean(L, found);
     return 1;
 }
 

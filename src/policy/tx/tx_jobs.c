@@ -181,7 +181,8 @@ static int enqueue(lua_State *L, const struct job_queue *q)
 static int tx_enqueue(lua_State *L)
 {
     object_check_tx(L);
-    const struct job_queue q = { .owner = span_of(JOB_OWNER_POLICY),
+    struct span plugin = object_tx_owner(L);
+    const struct job_queue q = { .owner = plugin.len > 0 ? plugin : span_of(JOB_OWNER_POLICY),
                                  .name = vm_check_span(L, 2, "the job's name") };
     check_name(L, q.name);
     return enqueue(L, &q);

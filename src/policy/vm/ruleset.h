@@ -6,6 +6,8 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
+#include "base/error.h"
+#include "base/limits.h"
 #include "store/store.h"
 
 /* The kinds of request that rules can evaluate. */
@@ -31,24 +33,34 @@ enum hook {
     HOOK_EXPIRE,
     HOOK_SPLIT,
     HOOK_GIVE,
+    HOOK_BOOKED, /* Follows HOOK_TAKE or HOOK_CONFIRM if the order is booked. */
     /* Runs once a minute. This and later hooks belong to the policy as a whole, not to an order. */
     HOOK_TICK,
     HOOK_FORGET,
     HOOKS
+};
+extern const char *const hook_names[HOOKS];
+
+/* What the engine needs to know about a list of rules. */
+struct rule_flags {
+    bool verbs[VERBS]; /* For each verb, whether any rule applies to it. */
+    bool seat;         /* Some rule has a `seat` function. */
+    bool overbook;     /* Some rule lets areas exceed their capacity. */
 };
 
 struct charges; /* Defined in policy/objects/orders/charges.h. */
 
 /* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
 struct ruleset {
-    char *name;              /* "" for the policy's default ruleset. */
-    int ref;                 /* The ruleset's Lua table. */
-    int hooks[HOOKS];        /* The hook functions. */
-    int price;               /* The price function. */
-    int charges_function;    /* The function that computes an order's charges. */
-    struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
-    bool has_rules[VERBS];   /* For each verb, whether any rule applies to it. */
-    bool seat_rules;         /* Some rule has a `seat` function. */
+    char *name;                  /* "" for the policy's default ruleset. */
+    int ref;                     /* The ruleset's Lua table. */
+    int hooks[HOOKS];            /* The hook functions. */
+    int price;                   /* The price function. */
+    int charges_function;        /* The function that computes an order's charges. */
+    struct charges *charges;     /* Alternatively, a fixed list of charges (owned), or NULL. */
+    struct rule_flags own_rules; /* The next two fields also cover the rules of plugins. */
+    bool has_rules[VERBS];       /* For each verb, whether any rule applies to it. */
+    bool seat_rules;             /* Some rule has a `seat` function. */
     bool overbook; /* Some rule lets areas exceed their capacity, and enforces its own limit. */
     uint64_t hold_ttl_ms; /* Default duration of a hold. */
     uint64_t hold_max_ms; /* Maximum total duration of a hold. */
@@ -57,11 +69,25 @@ struct ruleset {
 struct loaded_policy {
     uint32_t version;
     char *name;
-    bool hooks;   /* Some ruleset has an order hook. */
+    bool hooks;   /* Some ruleset or plugin has an order hook. */
     int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
     bool any_command;     /* The bundle defines at least one command. */
     struct ruleset *sets; /* The first is the default ruleset. */
     size_t sets_count;    /* At least 1. */
+};
+
+/* The enabled plugins, which run after the policy in the order of their names. */
+struct loaded_plugins {
+    uint64_t generation; /* See plugins_generation(). */
+    /* For each hook, a registry reference to the list of functions, unless its count is 0. */
+    int hooks[HOOKS];
+    size_t hooks_count[HOOKS];
+    struct rule_flags rules;
+    int commands; /* Registry reference to {name = command table}, or LUA_NOREF. */
+    char broken[PLUGIN_NAME_BYTES_MAX + 1]; /* The first plugin that failed to load, or "". */
+    struct error load_error;                /* Why it failed. */
+    char failed[PLUGIN_NAME_BYTES_MAX + 1]; /* See policy_failed_plugin(). */
+    bool exhausted; /* In the current run, that plugin has exhausted the budget or the memory. */
 };
 
 /* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy lacks it. */

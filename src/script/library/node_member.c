@@ -93,6 +93,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "policy_refused", (v->policy_state & POLICY_REFUSED) != 0);
     script_set_bool(L, "policy_unruled", (v->policy_state & POLICY_UNRULED) != 0);
     script_set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
+    script_set_bool(L, "plugin_refused", (v->policy_state & PLUGIN_REFUSED) != 0);
+    script_set_bool(L, "plugin_failed", (v->policy_state & PLUGIN_FAILED) != 0);
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
     script_set_hex(L, "profile_hash", v->profile_hash);

@@ -1,11 +1,12 @@
 /* Manages the policy that this node runs. It supplies the first policy of a new cluster, and loads
- * each policy that commits.
+ * each policy and each change to the plugins that commits.
  *
  * If a policy fails to load, the error is logged and the node keeps its current policy. */
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "policy/plugins/plugin_store.h"
 #include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "service"
@@ -23,6 +24,7 @@ struct active_policy {
 
     /* Errors of the active policy, or the location of the load failure. */
     struct policy_errors errors;
+    struct policy_errors plugin_errors; /* Its location is the name of the plugin. */
 };
 
 struct active_policy *active_policy_new(struct span first, const char *first_path)
@@ -51,6 +53,23 @@ void active_policy_free(struct active_policy *a)
     }
 }
 
+/* Returns the name of the plugin that does not load or has recently failed, or NULL. Sets the
+ * matching flag in *state. */
+static const char *troubled_plugin(const struct service *s, uint64_t *state)
+{
+    const struct error *why;
+    const char *broken = policy_broken_plugin(s->policy, &why);
+    if (broken != NULL) {
+        *state |= PLUGIN_REFUSED;
+        return broken;
+    }
+    if (policy_errors_are_recent(&s->active->plugin_errors, service_now(s))) {
+        *state |= PLUGIN_FAILED;
+        return s->active->plugin_errors.location;
+    }
+    return NULL;
+}
+
 void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
@@ -58,17 +77,24 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (failed ? POLICY_FAILED : 0);
-    if (a->failed_version == 0 && !failed) {
-        return;
-    }
-    for (size_t i = 0; i < sizeof a->errors.location; i++) {
-        v->policy_place[i / 8] |= (uint64_t)(uint8_t)a->errors.location[i] << (i % 8 * 8);
+    /* The report has space for one location, and the policy's takes priority. */
+    uint64_t flag = 0;
+    const char *place =
+        a->failed_version != 0 || failed ? a->errors.location : troubled_plugin(s, &flag);
+    v->policy_state |= flag;
+    for (size_t i = 0; place != NULL && place[i] != 0; i++) {
+        v->policy_place[i / 8] |= (uint64_t)(uint8_t)place[i] << (i % 8 * 8);
     }
 }
 
 void active_policy_report_error(struct service *s, const struct error *e)
 {
     struct active_policy *a = s->active;
+    char plugin[PLUGIN_NAME_BYTES_MAX + 1];
+    if (policy_failed_plugin(s->policy, plugin)) {
+        plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e);
+        return;
+    }
     if (a->failed_version == 0) {
         /* The location of a load failure takes priority and must not be overwritten. */
         policy_errors_set_location(&a->errors, e);
@@ -150,11 +176,17 @@ bool active_policy_missing(const struct service *s)
     return s->active->failed_version != 0 && policy_version(s->policy) == 0;
 }
 
+static bool plugins_differ(const struct service *s)
+{
+    return plugins_generation(cluster_store(s->cluster)) != policy_plugins_generation(s->policy);
+}
+
 bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
-    return store_policy(cluster_store(s->cluster), 0, &rec) &&
-           rec.version != policy_version(s->policy) && rec.version != s->active->failed_version;
+    return plugins_differ(s) ||
+           (store_policy(cluster_store(s->cluster), 0, &rec) &&
+            rec.version != policy_version(s->policy) && rec.version != s->active->failed_version);
 }
 
 void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
@@ -162,8 +194,8 @@ void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
 void active_policy_note_commit(struct service *s)
 {
     struct policy_record rec;
-    if (store_policy(cluster_store(s->cluster), 0, &rec) &&
-        rec.version != policy_version(s->policy)) {
+    if (plugins_differ(s) || (store_policy(cluster_store(s->cluster), 0, &rec) &&
+                              rec.version != policy_version(s->policy))) {
         s->active->stale = true;
     }
 }
@@ -193,6 +225,25 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
               e.message);
 }
 
+/* Loads the plugins of `store` if they have changed or `reload` is true, and logs a failure. */
+static void load_plugins(struct service *s, const struct store *store, bool reload)
+{
+    const struct error *why;
+    if (!policy_load_plugins(s->policy, store, reload)) {
+        return;
+    }
+    if (!reload) {
+        s->active->plugin_errors.failed_ms = 0; /* The errors belong to the previous plugins. */
+    }
+    const char *broken = policy_broken_plugin(s->policy, &why);
+    if (broken != NULL) {
+        log_error(
+            "plugin %s failed to load, so requests that need its hooks or rules fail: %s; run "
+            "`plugin rollback %s` or `plugin disable %s`",
+            broken, why->message, broken, broken);
+    }
+}
+
 bool active_policy_update(struct service *s)
 {
     struct active_policy *a = s->active;
@@ -204,8 +255,10 @@ bool active_policy_update(struct service *s)
     }
     a->stale = false;
     if (reload) {
-        log_error("policy %u ran out of memory and is being reloaded, which resets its variables",
-                  (unsigned)policy_version(s->policy));
+        log_error(
+            "policy %u ran out of memory and is being reloaded with the plugins, which resets "
+            "their variables",
+            (unsigned)policy_version(s->policy));
     }
     /* Use the committed state, because a version that is still in flight may be undone. */
     store_rewind(store);
@@ -213,6 +266,7 @@ bool active_policy_update(struct service *s)
         rec.version != a->failed_version) {
         load_policy(s, &rec, reload);
     }
+    load_plugins(s, store, reload);
     store_replay(store);
     bool changed = policy_version(s->policy) != a->reported_version;
     a->reported_version = policy_version(s->policy);

@@ -1,9 +1,10 @@
-/* Logs the runtime errors of the active policy.
+/* Logs the runtime errors of the active policy and of plugins' hooks, rules and commands.
  *
  * The client receives the full error, but the operator might never see it. An error message may
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
  * therefore logged, at most once per LOG_INTERVAL_MS. The location is also sent to the other nodes
  * with the vitals, so that `doctor` shows it on any node. */
+#include <stdio.h>
 #include <string.h>
 
 #include "service/upkeep/upkeep.h"
@@ -64,6 +65,22 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
               "details; `policy rollback` restores the previous version",
               (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,
               location.data != NULL ? location.data : "");
+}
+
+void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
+                       const struct error *e)
+{
+    all->failed_ms = now_ms;
+    (void)snprintf(all->location, sizeof all->location, "%s", plugin);
+    if (now_ms < all->next_log_ms) {
+        return;
+    }
+    all->next_log_ms = now_ms + LOG_INTERVAL_MS;
+    struct span location = find_location(e->message);
+    log_error("plugin %s failed%s%.*s: repeat the request with --dry-run for details; `plugin "
+              "disable %s` turns the plugin off",
+              plugin, location.len > 0 ? " at " : "", (int)location.len,
+              location.data != NULL ? location.data : "", plugin);
 }
 
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)

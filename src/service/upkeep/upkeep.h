@@ -95,6 +95,9 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
 /* Records that policy `version` failed and logs the location, at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e);
+/* Does the same for a plugin, and stores its name as the location. */
+void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
+                       const struct error *e);
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
 
 #endif

@@ -288,8 +288,7 @@ static int run_specs(const char *path, struct error *e)
 
 /* ---- Arguments and options ---- */
 
-/* Returns true if the option is given, as `--option value` or `--option=value`. */
-static bool is_option_given(int argc, char **argv, const char *option)
+bool is_option_given(int argc, char **argv, const char *option)
 {
     size_t len = strlen(option);
     for (int i = 0; i < argc; i++) {
@@ -466,7 +465,7 @@ static int newest_version(struct policy_session *s, char out[24], struct error *
     return rc;
 }
 
-static const char *author_name(void)
+const char *author_name(void)
 {
     const struct passwd *p = getpwuid(geteuid());
     return p != NULL && text_is_id(span_of(p->pw_name)) ? p->pw_name : "somebody";
@@ -651,6 +650,10 @@ static size_t split_words(char *line, char **words, size_t max_words)
 static bool is_policy_line(size_t n, char **words)
 {
     static const char *const verbs[] = { "deploy", "test", "check", "diff", "rehearse", NULL };
+    if (n >= 3 && strcmp(words[0], "plugin") == 0) {
+        bool installs = strcmp(words[1], "install") == 0 && strchr("{-\"'", words[2][0]) == NULL;
+        return installs || plugin_is_local((int)n - 1, words + 1);
+    }
     if (n < 3 || strcmp(words[0], "policy") != 0) {
         return false;
     }

@@ -1,4 +1,4 @@
-/* The subcommands that define a venue: `usher policy` and `usher plan`.
+/* The subcommands that define a venue: `usher policy`, `usher plugin` and `usher plan`.
  *
  * `policy test` and `policy check` need no cluster. `policy deploy` compiles the files, runs their
  * specs and sends them. `policy diff` and `policy rehearse` send the files to the cluster's
@@ -23,9 +23,21 @@ bool policy_is_local(int argc, char **argv);
  * is true. */
 int policy_main(const struct console_options *o, int argc, char **argv);
 
-/* Runs a console line that uses local policy files, such as `policy deploy PATH`, in a child
- * process, and stores its exit status in *status. Returns false for any other line. */
+/* Runs a console line that uses local files, such as `policy deploy PATH` or `plugin install PATH`,
+ * in a child process, and stores its exit status in *status. Returns false for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status);
+
+/* Returns true if the option is given, as `--option value` or `--option=value`. */
+bool is_option_given(int argc, char **argv, const char *option);
+/* Returns the name of the local user, which is recorded as the author of a policy or a plugin. */
+const char *author_name(void);
+
+void plugin_usage(FILE *out);
+/* Returns true if `usher plugin` needs no cluster for these arguments. */
+bool plugin_is_local(int argc, char **argv);
+/* Runs `usher plugin VERB [ARG...]` and returns the exit status. `o` is NULL if plugin_is_local()
+ * is true. If the cluster has its own command `plugin`, that runs instead. */
+int plugin_main(const struct console_options *o, int argc, char **argv);
 
 /* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
 

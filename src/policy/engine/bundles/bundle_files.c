@@ -1,4 +1,5 @@
-/* Reads a policy's files from disk and serializes them as a bundle, sorted by name.
+/* Reads the files of a policy or a plugin from disk and serializes them as a bundle, sorted by
+ * name.
  *
  * A single file must not pull in unrelated neighbors, such as a config.lua with passwords. It
  * includes only the modules that it names, directly or indirectly, in a `require "name"`. */
@@ -26,6 +27,7 @@ struct bundle_file {
 };
 
 struct files {
+    const char *kind; /* "policy" or "plugin". */
     const char *path; /* The folder or single file, as the user gave it. */
     const char *root; /* The folder that the names are relative to. */
     struct bundle_file *list;
@@ -51,11 +53,37 @@ static bool has_file(const struct files *f, const char *name)
     return false;
 }
 
+static bool ends_with(const char *name, const char *end)
+{
+    size_t a = strlen(name), b = strlen(end);
+    return a >= b && strcmp(name + a - b, end) == 0;
+}
+
+/* Reads a file unchanged. It stops once the file exceeds the size limit of a bundle. */
+static int read_bytes(const char *path, struct buf *out, struct error *e)
+{
+    char block[4096];
+    FILE *in = fopen(path, "re");
+    size_t n;
+    while (in != NULL && out->len <= POLICY_BUNDLE_BYTES_MAX &&
+           (n = fread(block, 1, sizeof block, in)) > 0) {
+        buf_put(out, block, n);
+    }
+    int rc = in == NULL || ferror(in) || out->failed
+                 ? error_set(e, ERR_BADARG, "cannot read %s: %s", path, strerror(errno))
+                 : 0;
+    if (in != NULL) {
+        (void)fclose(in);
+    }
+    return rc;
+}
+
 static int add_file(struct files *f, const char *path, const char *name, struct error *e)
 {
     if (f->count == POLICY_FILES_MAX) {
-        error_set(e, ERR_BADARG, "the policy %s has more than %d files", f->path, POLICY_FILES_MAX);
-        error_hint(e, "put the policy in its own folder");
+        error_set(e, ERR_BADARG, "the %s %s has more than %d files", f->kind, f->path,
+                  POLICY_FILES_MAX);
+        error_hint(e, "put the %s in its own folder", f->kind);
         return ERR_BADARG;
     }
     f->list = mem_must_realloc(f->list, (f->count + 1) * sizeof *f->list);
@@ -66,13 +94,10 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     f->count++;
+    if (!ends_with(name, ".lua")) {
+        return read_bytes(path, &one->text, e);
+    }
     return text_read(fopen(path, "re"), path, TEXT_KEEP_LEGACY, &one->text, e);
-}
-
-static bool ends_with(const char *name, const char *end)
-{
-    size_t a = strlen(name), b = strlen(end);
-    return a >= b && strcmp(name + a - b, end) == 0;
 }
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
@@ -82,7 +107,14 @@ static int is_bundle_entry(const struct dirent *d)
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
 }
 
-/* Adds the Lua files under root/prefix, recursively. `prefix` is "" or ends with a slash. */
+/* Returns whether a file belongs in the bundle. Any other file might hold a password. */
+static bool is_bundled(const struct files *f, const char *name)
+{
+    return ends_with(name, ".lua") ||
+           (strcmp(f->kind, "plugin") == 0 && strncmp(name, "page/", 5) == 0);
+}
+
+/* Adds the files under root/prefix, recursively. `prefix` is "" or ends with a slash. */
 static int add_folder(struct files *f, const char *prefix, int depth, struct error *e)
 {
     char folder[4096], path[4096], name[1024];
@@ -91,7 +123,7 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
     (void)snprintf(folder, sizeof folder, "%s/%s", f->root, prefix);
     int n = scandir(folder, &list, is_bundle_entry, alphasort);
     if (n < 0) {
-        return error_set(e, ERR_BADARG, "cannot read the policy folder %s: %s", folder,
+        return error_set(e, ERR_BADARG, "cannot read the %s folder %s: %s", f->kind, folder,
                          strerror(errno));
     }
     int code = 0;
@@ -106,7 +138,7 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
             char below[1026];
             (void)snprintf(below, sizeof below, "%s/", name);
             code = add_folder(f, below, depth + 1, e);
-        } else if (S_ISREG(s.st_mode) && ends_with(name, ".lua")) {
+        } else if (S_ISREG(s.st_mode) && is_bundled(f, name)) {
             code = add_file(f, path, name, e);
         }
     }
@@ -152,7 +184,7 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
 {
     char name[256], path[4096];
     struct stat s;
-    if (module == NULL || len == 0 || len + 5 > sizeof name ||
+    if (module == NULL || len == 0 || len + sizeof "/init.lua" > sizeof name ||
         (len > 6 && memcmp(module, "usher.", 6) == 0)) {
         return 0;
     }
@@ -164,10 +196,14 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
             return 0;
         }
     }
-    memcpy(name + len, ".lua", sizeof ".lua");
-    int n = snprintf(path, sizeof path, "%s/%s", f->root, name);
-    bool exists = n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode);
-    return exists && !has_file(f, name) ? add_file(f, path, name, e) : 0;
+    for (const char *const *end = (const char *const[]){ ".lua", "/init.lua", NULL }; *end; end++) {
+        memcpy(name + len, *end, strlen(*end) + 1);
+        int n = snprintf(path, sizeof path, "%s/%s", f->root, name);
+        if (n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode)) {
+            return has_file(f, name) ? 0 : add_file(f, path, name, e);
+        }
+    }
+    return 0;
 }
 
 static int add_required(struct files *f, size_t i, struct error *e)
@@ -217,10 +253,10 @@ static int make_bundle(struct files *f, struct buf *bundle, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     if (bundle->len > POLICY_BUNDLE_BYTES_MAX) {
-        error_set(e, ERR_BADARG, "the policy %s has %zu bytes, but the limit is %d", f->path,
+        error_set(e, ERR_BADARG, "the %s %s has %zu bytes, but the limit is %d", f->kind, f->path,
                   bundle->len, POLICY_BUNDLE_BYTES_MAX);
         if (f->count > 1) {
-            error_hint(e, "put the policy in its own folder");
+            error_hint(e, "put the %s in its own folder", f->kind);
         }
         return ERR_BADARG;
     }
@@ -268,12 +304,31 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
     if (folder == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    struct files f = { .path = path, .root = S_ISDIR(s.st_mode) ? path : folder };
+    struct files f = { .kind = "policy", .path = path, .root = S_ISDIR(s.st_mode) ? path : folder };
     int code = S_ISDIR(s.st_mode) ? read_folder(&f, e) : read_single_file(&f, path, e);
     if (code == 0) {
         code = make_bundle(&f, bundle, e);
     }
     files_free(&f);
     mem_free(folder);
+    return code;
+}
+
+int plugin_files_read(const char *path, struct buf *bundle, struct error *e)
+{
+    struct files f = { .kind = "plugin", .path = path, .root = path };
+    char main_file[4096];
+    struct stat s;
+    (void)snprintf(main_file, sizeof main_file, "%s/plugin.lua", path);
+    if (stat(main_file, &s) != 0) {
+        error_set(e, ERR_BADARG, "cannot read %s: %s", main_file, strerror(errno));
+        error_hint(e, "a plugin is a folder with plugin.lua, or the name of a shipped plugin");
+        return ERR_BADARG;
+    }
+    int code = add_folder(&f, "", 0, e);
+    if (code == 0) {
+        code = make_bundle(&f, bundle, e);
+    }
+    files_free(&f);
     return code;
 }

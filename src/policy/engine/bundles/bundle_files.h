@@ -1,4 +1,4 @@
-/* Reads a policy (one .lua file or a folder) from disk as a bundle. This blocks, so use it only at
+/* Reads a policy or a plugin from disk as a bundle. This blocks, so use it only at
  * startup and in client programs, never on the event loop. */
 #ifndef USHER_POLICY_BUNDLE_FILES_H
 #define USHER_POLICY_BUNDLE_FILES_H
@@ -11,5 +11,8 @@
  * neighboring modules that it requires. The same files produce the same bytes on every machine. A
  * BADARG error names the path and the problem. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e);
+/* Reads the plugin in the folder `path`: its .lua files except *_spec.lua, and all files below
+ * page/. Errors are as for policy_files_read(). */
+int plugin_files_read(const char *path, struct buf *bundle, struct error *e);
 
 #endif

@@ -201,15 +201,7 @@ static int tx_policy_files(lua_State *L)
         lua_pushnil(L);
         return 1;
     }
-    struct reader r;
-    struct span name, text;
-    reader_init(&r, record.bundle.data, record.bundle.len);
-    lua_newtable(L);
-    while (policy_bundle_next(&r, &name, &text) == 0) {
-        vm_push_span(L, name);
-        vm_push_span(L, text);
-        lua_rawset(L, -3);
-    }
+    bundle_push_files(L, record.bundle);
     return 1;
 }
 
@@ -236,9 +228,7 @@ static int tx_policy_default(lua_State *L)
     return 1;
 }
 
-/* Serializes the table {file name = text} at index `files` as a bundle, sorted by name, and pushes
- * it as a string. [-0, +1] */
-static struct span push_bundle(lua_State *L, int files)
+struct span bundle_push(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);
     policy_bundle_begin(&p->scratch);
@@ -311,7 +301,7 @@ static int tx_policy_put(lua_State *L)
     struct effect f = { .kind = EFFECT_POLICY_PUT, .version = 1 };
     struct policy_record newest;
     struct history_entry h = { .restored = luaL_optinteger(L, 4, -1) };
-    f.text = push_bundle(L, 2);
+    f.text = bundle_push(L, 2);
     if (f.text.len > POLICY_BUNDLE_BYTES_MAX) {
         vm_rejectf(L, ERR_TOOBIG, "the bundle has %zu bytes, but the limit is %d", f.text.len,
                    POLICY_BUNDLE_BYTES_MAX);

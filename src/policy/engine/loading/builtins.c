@@ -51,9 +51,7 @@ static int call_constructor(lua_State *L)
     return lua_error(L);
 }
 
-/* Implements where(f) for engine/rule_runner.lua. Returns where f is defined, such as
- * "policy.lua:5". */
-static int push_definition_location(lua_State *L)
+int builtins_where(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];
     luaL_checktype(L, 1, LUA_TFUNCTION);
@@ -123,21 +121,11 @@ static void open_commands(lua_State *L)
     engine_of(vm_of(L))->builtin_commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Requires a compiled-in module and pushes it. [-0, +1] */
-static void push_module(lua_State *L, const char *name)
-{
-    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
-    lua_getfield(L, -1, "require");
-    lua_remove(L, -2);
-    lua_pushstring(L, name);
-    lua_call(L, 1, 1);
-}
-
 /* Defines the globals `policy`, `rule`, `deny` and `command`. */
 static void open_constructors(lua_State *L)
 {
     static const char *const names[] = { "policy", "rule", "deny", NULL };
-    push_module(L, "engine.policy");
+    modules_require(L, "engine.policy");
     for (const char *const *name = names; *name != NULL; name++) {
         if (lua_getfield(L, -1, *name) != LUA_TFUNCTION) {
             luaL_error(L, "engine/policy.lua has no function '%s'", *name);
@@ -153,21 +141,22 @@ static void open_constructors(lua_State *L)
 void builtins_open(lua_State *L)
 {
     open_constructors(L);
-    push_module(L, "engine.rule_runner");
-    lua_pushcfunction(L, push_definition_location);
+    modules_require(L, "engine.rule_runner");
+    lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
     rules_open(L);
-    push_module(L, "usher.rules.common");
+    modules_require(L, "usher.rules.common");
     if (lua_getfield(L, -1, "start_of") != LUA_TFUNCTION) {
         luaL_error(L, "usher/rules/common.lua has no function 'start_of'");
     }
     vm_of(L)->event_start = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_pop(L, 1);
-    push_module(L, "engine.waiting_list");
+    modules_require(L, "engine.waiting_list");
     if (lua_getfield(L, -1, "serve") != LUA_TFUNCTION) {
         luaL_error(L, "engine/waiting_list.lua has no function 'serve'");
     }
     engine_of(vm_of(L))->serve = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_pop(L, 2);
+    plugins_open(L);
     open_commands(L);
 }

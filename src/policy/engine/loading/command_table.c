@@ -18,6 +18,12 @@ void command_table_push(lua_State *L, const char *name)
             return;
         }
     }
+    if (p->plugins.commands != LUA_NOREF && !builtin) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.commands);
+        if (lua_getfield(L, -1, name) == LUA_TTABLE) {
+            return;
+        }
+    }
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->builtin_commands);
     if (lua_getfield(L, -1, name) != LUA_TTABLE) {
         vm_rejectf(L, ERR_NOTFOUND, "the policy no longer has the command '%s'", name);

@@ -10,6 +10,7 @@
 #include "policy/policy.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/chunks.h"
 
 static char *copy_name(lua_State *L, struct span name)
 {
@@ -42,28 +43,35 @@ static int ref_function_field(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-static void read_rules(lua_State *L, int table, struct ruleset *set)
+void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
 {
-    if (lua_getfield(L, table, "rules") != LUA_TTABLE) {
-        luaL_error(L, "policy: rules must be a list");
-    }
-    for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
+    for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
         if (lua_getfield(L, -1, "on") != LUA_TTABLE) {
             luaL_error(L, "policy: rule %d was not created with rule{...}", (int)i);
         }
         for (int v = 0; v < VERBS; v++) {
             lua_getfield(L, -1, rule_verbs[v]);
-            set->has_rules[v] = set->has_rules[v] || lua_toboolean(L, -1);
+            out->verbs[v] = out->verbs[v] || lua_toboolean(L, -1);
             lua_pop(L, 1);
         }
         lua_pop(L, 1);
         lua_getfield(L, -1, "seat");
-        set->seat_rules = set->seat_rules || lua_isfunction(L, -1);
+        out->seat = out->seat || lua_isfunction(L, -1);
         lua_getfield(L, -2, "overbook");
-        set->overbook = set->overbook || lua_toboolean(L, -1);
+        out->overbook = out->overbook || lua_toboolean(L, -1);
         lua_pop(L, 3);
     }
-    lua_pop(L, 2);
+    lua_pop(L, 1);
+}
+
+static void read_rules(lua_State *L, int table, struct ruleset *set)
+{
+    if (lua_getfield(L, table, "rules") != LUA_TTABLE) {
+        luaL_error(L, "policy: rules must be a list");
+    }
+    load_rule_flags(L, lua_gettop(L), &set->own_rules);
+    set->overbook = set->own_rules.overbook;
+    lua_pop(L, 1);
 }
 
 /* Reads a ruleset's `charges`, which is either a fixed list or a function. [-0, +0] */
@@ -84,10 +92,8 @@ static void read_charges(lua_State *L, int table, struct ruleset *set)
 }
 
 /* Pops a ruleset table, fills `set` from it and keeps a reference to it. [-1, +0] */
-static void read_ruleset(lua_State *L, struct ruleset *set, struct span name, bool *any_hook)
+static void read_ruleset(lua_State *L, struct ruleset *set, struct span name)
 {
-    static const char *const hooks[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
-                                              "expire", "split",   "give",   "tick",    "forget" };
     int table = lua_gettop(L);
     set->ref = set->price = set->charges_function =
         LUA_NOREF; /* From here on, load_free() can safely clean up after an error. */
@@ -103,8 +109,7 @@ static void read_ruleset(lua_State *L, struct ruleset *set, struct span name, bo
     read_charges(L, table, set);
     if (lua_getfield(L, table, "hooks") == LUA_TTABLE) {
         for (int i = 0; i < HOOKS; i++) {
-            set->hooks[i] = ref_function_field(L, hooks[i]);
-            *any_hook = *any_hook || (i < HOOK_TICK && set->hooks[i] != LUA_NOREF);
+            set->hooks[i] = ref_function_field(L, hook_names[i]);
         }
     }
     lua_settop(L, table);
@@ -135,14 +140,14 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
         return; /* Unreachable. */
     }
     lua_pushvalue(L, policy);
-    read_ruleset(L, &out->sets[out->sets_count++], span_of(""), &out->hooks);
+    read_ruleset(L, &out->sets[out->sets_count++], span_of(""));
     if (n > 0) {
         lua_pushnil(L);
         while (lua_next(L, named)) {
             if (lua_type(L, -2) != LUA_TSTRING) {
                 luaL_error(L, "policy: ruleset names must be strings");
             }
-            read_ruleset(L, &out->sets[out->sets_count++], vm_to_span(L, -2), &out->hooks);
+            read_ruleset(L, &out->sets[out->sets_count++], vm_to_span(L, -2));
         }
     }
     lua_settop(L, named - 1);
@@ -198,8 +203,7 @@ void load_free(struct policy *p, struct loaded_policy *a)
 
 /* ---- Bundles ---- */
 
-/* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
-static void push_files(lua_State *L, struct span bundle)
+void bundle_push_files(lua_State *L, struct span bundle)
 {
     struct reader r;
     struct span name, text;
@@ -215,29 +219,43 @@ static void push_files(lua_State *L, struct span bundle)
     }
 }
 
-/* Compiles policy.lua, or the bundle's only file, and pushes the chunk. [-0, +1] */
-static void push_main_chunk(lua_State *L, int files)
+/* Pushes the name of the bundle's main file: policy.lua, or its only file. [-0, +1] */
+static void push_main_name(lua_State *L, int files)
 {
-    const char *name = "policy.lua";
-    if (lua_getfield(L, files, name) != LUA_TSTRING) {
-        lua_pop(L, 1);
-        lua_pushnil(L);
-        if (!lua_next(L, files)) {
-            luaL_error(L, "the bundle is empty");
-        }
-        name = lua_tostring(L, -2); /* The `files` table keeps this string alive. */
-        lua_pushvalue(L, -2);
-        if (lua_next(L, files)) {
-            luaL_error(L, "the bundle has no policy.lua");
-        }
-        lua_remove(L, -2);
+    bool found = lua_getfield(L, files, "policy.lua") == LUA_TSTRING;
+    lua_pop(L, 1);
+    if (found) {
+        lua_pushliteral(L, "policy.lua");
+        return;
     }
-    struct error e;
-    error_clear(&e);
-    if (sandbox_compile(L, vm_to_span(L, -1), name, &e) != 0) {
-        luaL_error(L, "%s", e.message);
+    lua_pushnil(L);
+    if (!lua_next(L, files)) {
+        luaL_error(L, "the bundle is empty");
     }
-    lua_remove(L, -2);
+    lua_copy(L, -2, -1);
+    if (lua_next(L, files)) {
+        luaL_error(L, "the bundle has no policy.lua");
+    }
+}
+
+/* Runs the bundle's main file with engine/bundle.lua, and leaves its result on top of the stack. */
+static void run_bundle(lua_State *L, struct span bundle)
+{
+    bundle_push_files(L, bundle);
+    int files = lua_gettop(L);
+    modules_require(L, "engine.bundle");
+    lua_getfield(L, -1, "run");
+    lua_createtable(L, 0, 3);
+    lua_pushvalue(L, files);
+    lua_setfield(L, -2, "files");
+    chunks_open(L);
+    lua_setfield(L, -2, "chunks");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
+    lua_getfield(L, -1, "require");
+    lua_setfield(L, -3, "builtin");
+    lua_pop(L, 1);
+    push_main_name(L, files);
+    lua_call(L, 2, 1);
 }
 
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
@@ -246,15 +264,10 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
     if (bundle.data == NULL) {
         modules_push_builtin(L, "policy/default/policy");
         lua_pushliteral(L, "policy");
+        lua_call(L, 1, 1);
     } else {
-        push_files(L, bundle); /* Index top + 1. */
-        lua_newtable(L);       /* Index top + 2: the bundle's loaded modules. */
-        push_main_chunk(L, top + 1);
-        modules_push_require(L, top + 1, top + 2);
-        sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
-        lua_pushliteral(L, "policy");
+        run_bundle(L, bundle);
     }
-    lua_call(L, 1, 1);
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "rulesets") != LUA_TTABLE) {
         luaL_error(L, "policy.lua must return policy{...}");
     }

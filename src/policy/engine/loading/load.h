@@ -12,12 +12,16 @@
 /* Compiles and runs a bundle and fills `out`, which must be empty. A bundle with NULL data means
  * the default policy. The caller must free `out` even if this raises an error. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
+/* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
+void bundle_push_files(lua_State *L, struct span bundle);
+/* Sets the flags for the list of rules at index `list`. [-0, +0] */
+void load_rule_flags(lua_State *L, int list, struct rule_flags *out);
 /* Frees a loaded policy. Does not raise. */
 void load_free(struct policy *p, struct loaded_policy *a);
 
 /* load_defs() appends the definitions of all commands in the table with the registry reference
  * `commands`. The caller owns them, even after an error. [-0, +0] */
-#define LOAD_DEFS_MAX 256
+#define LOAD_DEFS_MAX (512 + PLUGINS_MAX * PLUGIN_COMMANDS_MAX)
 struct load_defs {
     struct command_def *def[LOAD_DEFS_MAX];
     size_t count;
@@ -33,22 +37,37 @@ void builtins_open(lua_State *L);
  * the table at `originals`, unless it has its own. Only commands that were released without such a
  * declaration pass it on, because stored policies may contain copies of them. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
+/* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
+int builtins_where(lua_State *L);
+
+/* ---- Plugins (plugin_load.c) ----------------------------------------------------------------- */
+
+/* Connects engine/plugin_runner.lua to the VM. [-0, +0] */
+void plugins_open(lua_State *L);
+/* Pushes a function of that module. [-0, +1] */
+void plugins_push_function(lua_State *L, const char *name);
+/* Replaces p->plugins by the enabled plugins of `s`. It fails only if memory runs out or the store
+ * is damaged. Call it outside of any run. */
+int plugins_load(struct policy *p, const struct store *s, struct error *e);
+/* Like load_defs(), for the commands of the loaded plugins. [-0, +0] */
+void plugins_load_defs(lua_State *L, struct load_defs *out);
 
 /* ---- `require` (modules.c) ------------------------------------------------------------------- */
 
 /* Sets the global `require` that compiled-in files use. [-0, +0] */
 void modules_open(lua_State *L);
-/* Pushes a `require` function for the chunks of a bundle. `files` is the stack index of {name =
- * text}, and `loaded` that of the table that caches the bundle's modules. [-0, +1] */
-void modules_push_require(lua_State *L, int files, int loaded);
+/* Pushes a new `require` for compiled-in modules, which has its own instances of them. [-0, +1] */
+void modules_push_require(lua_State *L);
+/* Calls the global `require` and pushes the module. [-0, +1] */
+void modules_require(lua_State *L, const char *name);
 /* Compiles a compiled-in file, or its override in lua_dir, and pushes the chunk. `name` is a path
  * without ".lua". [-0, +1] */
 void modules_push_builtin(lua_State *L, const char *name);
 
 /* ---- Commands (command_table.c) -------------------------------------------------------------- */
 
-/* Looks up the Lua tables that define transaction commands. A bundle's commands take precedence
- * over the built-in ones. */
+/* Looks up the Lua tables that define transaction commands. The policy's commands take
+ * precedence over those of plugins, and both over the built-in ones. */
 
 /* Pushes the table of the command `name`, with a temporary value below it. Raises NOTFOUND if there
  * is no such command. Never pass the table to a script, which could modify it. [-0, +2] */

@@ -1,9 +1,6 @@
-/* Implements `require` for compiled-in modules and for the files of a bundle.
- *
- * "usher.x" always means a compiled-in file or its override in lua_dir. Any other name means a file
- * of the requiring bundle. If the bundle has no such file, "engine.x" falls back to the compiled-in
- * module, which copies of built-in commands need. A bundle's modules run once per bundle, and
- * compiled-in modules once per VM. */
+/* Implements `require` for compiled-in modules and their overrides in lua_dir. The policy and the
+ * built-in commands share one instance of each module, and every plugin has its own. The files of a
+ * bundle are loaded by lua/engine/bundle.lua. */
 #include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
@@ -111,50 +108,8 @@ static void check_module(lua_State *L, const char *name, const char *path)
     luaL_error(L, "module '%s' not found: there is no built-in module with this name", name);
 }
 
-/* Returns whether `name` refers to a compiled-in module. `files` is the stack index of the
- * requiring bundle's files, or of nil if the caller is itself compiled in. Except under "usher.",
- * the bundle's own file takes precedence. */
-static bool is_compiled_in_module(lua_State *L, int files, struct span name, const char *path)
-{
-    if ((name.len > 6 && memcmp(name.data, "usher.", 6) == 0) || lua_isnil(L, files)) {
-        return true;
-    }
-    if (strncmp(path, "engine/", 7) != 0 || embed_find(path) == NULL) {
-        return false;
-    }
-    lua_pushfstring(L, "%s.lua", path);
-    bool own = lua_rawget(L, files) != LUA_TNIL;
-    lua_pop(L, 1);
-    return !own;
-}
-
-/* Compiles a file of the bundle and gives the chunk the bundle's `require`. [-0, +1] */
-static void push_bundle_chunk(lua_State *L, const char *name, const char *path, int files,
-                              int loaded)
-{
-    const char *file = lua_pushfstring(L, "%s.lua", path);
-    if (lua_getfield(L, files, file) != LUA_TSTRING) {
-        if (strcmp(name, "cjson") != 0 && strcmp(name, "cjson.safe") != 0) {
-            luaL_error(L, "module '%s' not found: there is no %s in the bundle", name, file);
-        }
-        /* Each bundle gets its own instance, so that its settings affect no other policy. */
-        lua_pop(L, 1);
-        lua_pushfstring(L, "return require('engine.%s').new()", name);
-    }
-    struct error e;
-    error_clear(&e);
-    if (sandbox_compile(L, vm_to_span(L, -1), file, &e) != 0) {
-        luaL_error(L, "%s", e.message);
-    }
-    modules_push_require(L, files, loaded);
-    sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
-    lua_replace(L, -3);
-    lua_pop(L, 1);
-}
-
-/* The Lua function require(name). Upvalue 1 is the bundle's files (nil for compiled-in code), and
- * upvalue 2 its loaded modules. A light userdata marks a module that is still loading, to detect
- * cycles. */
+/* The Lua function require(name). Upvalue 1 holds the loaded modules, and this function itself at
+ * index 1. A light userdata marks a module that is still loading, to detect cycles. */
 static int require(lua_State *L)
 {
     char path[ID_BYTES_MAX];
@@ -163,15 +118,9 @@ static int require(lua_State *L)
     if (!make_path(name, path, sizeof(path) - 4)) {
         return luaL_error(L, "require: invalid module name");
     }
-    bool compiled_in = is_compiled_in_module(L, lua_upvalueindex(1), name, path);
-    if (compiled_in) {
-        lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->modules);
-        /* A module's former and current names share one instance. */
-        lua_pushstring(L, embed_present_name(path));
-    } else {
-        lua_pushvalue(L, lua_upvalueindex(2));
-        lua_pushvalue(L, 1);
-    }
+    lua_pushvalue(L, lua_upvalueindex(1));
+    /* A module's former and current names share one instance. */
+    lua_pushstring(L, embed_present_name(path));
     /* The stack holds the name (1), the table of loaded modules (2) and the module's key in it
      * (3). */
     lua_pushvalue(L, 3);
@@ -183,12 +132,10 @@ static int require(lua_State *L)
         return 1;
     }
     lua_pop(L, 1);
-    if (compiled_in) {
-        check_module(L, name.data, embed_present_name(path));
-        modules_push_builtin(L, embed_present_name(path));
-    } else {
-        push_bundle_chunk(L, name.data, path, lua_upvalueindex(1), lua_upvalueindex(2));
-    }
+    check_module(L, name.data, embed_present_name(path));
+    modules_push_builtin(L, embed_present_name(path));
+    lua_rawgeti(L, 2, 1);
+    sandbox_chunk_global(L, 4, "require");
     lua_pushvalue(L, 3);
     lua_pushlightuserdata(L, NULL);
     lua_rawset(L, 2);
@@ -209,23 +156,31 @@ static int require(lua_State *L)
     return 1;
 }
 
-void modules_push_require(lua_State *L, int files, int loaded)
-{
-    lua_pushvalue(L, files);
-    lua_pushvalue(L, loaded);
-    lua_pushcclosure(L, require, 2);
-}
-
-void modules_open(lua_State *L)
+void modules_push_require(lua_State *L)
 {
     lua_newtable(L);
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
     lua_codecs_open(L);
     lua_setfield(L, -2, "engine/codecs");
-    engine_of(vm_of(L))->modules = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pushnil(L);
-    lua_newtable(L);
-    lua_pushcclosure(L, require, 2);
+    lua_pushvalue(L, -1);
+    lua_pushcclosure(L, require, 1);
+    lua_pushvalue(L, -1);
+    lua_rawseti(L, -3, 1);
+    lua_remove(L, -2);
+}
+
+void modules_open(lua_State *L)
+{
+    modules_push_require(L);
     sandbox_set_global(L, "require");
+}
+
+void modules_require(lua_State *L, const char *name)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
+    lua_getfield(L, -1, "require");
+    lua_remove(L, -2);
+    lua_pushstring(L, name);
+    lua_call(L, 1, 1);
 }

@@ -1,0 +1,457 @@
+--- The transactions behind `plugin VERB` (lua/commands/node/plugin.lua). Only installing runs a plugin's code, so a
+--- plugin that no longer loads can still be disabled, rolled back or removed.
+local plugin = require "engine.plugin"
+local settings = require "engine.plugin_settings"
+
+-- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
+local RECORD, REVISION, FILES, DATA = "\1plugin/", "\1plugin-revision/", "\1plugin-files/", "\1plugin-data/"
+
+local PLUGINS_MAX = 32 -- The same as in src/base/limits.h.
+local FILES_MAX = 256
+local BUNDLE_BYTES_MAX = 1024 * 1024
+local REVISIONS_STORED = 8
+local PART_BYTES = 64000 -- A multiple of 4, so that each part of the base64 text can be decoded alone.
+local USED_MAX = 50 -- The share of the budget, in percent, after which a purge continues in another transaction.
+
+local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
+
+-- ---- Stored plugins -------------------------------------------------------------------
+
+local function installed(tx)
+    local list = {}
+    for i, key in ipairs(tx:keys(RECORD)) do list[i] = tx:get(key) end
+    return list
+end
+
+local function record_of(tx, name)
+    local record = plugin.is_name(name) and tx:get(RECORD .. name)
+    if not record then
+        reject("NOTFOUND", ("the plugin '%s' is not installed"):format(name),
+            "`plugin list` shows the installed plugins")
+    end
+    return record
+end
+
+local function save(tx, name, record)
+    tx:set(RECORD .. name, record)
+    tx:plugin_changed(name)
+end
+
+local function revision_key(name, revision) return ("%s%s/%010d"):format(REVISION, name, revision) end
+
+--- Returns the stored revisions of a plugin, oldest first.
+local function revisions_of(tx, name)
+    local list = {}
+    for i, key in ipairs(tx:keys(REVISION .. name .. "/")) do list[i] = tx:get(key) end
+    return list
+end
+
+local function drop_revision(tx, name, revision)
+    tx:set(revision_key(name, revision), nil)
+    for _, key in ipairs(tx:keys(("%s%s/%d/"):format(FILES, name, revision))) do tx:set(key, nil) end
+end
+
+local function put_files(tx, name, revision, base64)
+    for part = 0, (#base64 - 1) // PART_BYTES do
+        tx:set(("%s%s/%d/%03d"):format(FILES, name, revision, part),
+            base64:sub(part * PART_BYTES + 1, (part + 1) * PART_BYTES))
+    end
+end
+
+-- ---- Permissions ----------------------------------------------------------------------
+
+--- Returns what a plugin asks for, as one short sentence for each item.
+local function permissions_of(manifest)
+    local out = json.list {}
+    local function add(text, ...) out[#out + 1] = text:format(...) end
+    for _, name in ipairs(manifest.needs.commands) do add("call the command %s", name) end
+    for _, name in ipairs(manifest.needs.tx) do add("change the state with tx:%s", name) end
+    if manifest.needs.http then add "send HTTP requests to the hosts in the profile's `outgoing`" end
+    if manifest.needs.mail then add "send mail" end
+    for _, name in ipairs(manifest.secrets) do add("use the secret %s", name) end
+    for _, name in ipairs(manifest.hooks) do add("run the hook %s inside transactions", name) end
+    for _, one in ipairs(manifest.rules) do
+        add("reject requests to %s with the rule '%s'", table.concat(one.on, ", "), one.name)
+    end
+    for _, one in ipairs(manifest.commands) do
+        add("define the %s command %s (access: %s)", one.kind, one.name, one.access or "default")
+    end
+    for _, one in ipairs(manifest.routes) do
+        add("serve %s /x/%s%s (access: %s)", one.method, manifest.name, one.path, one.access)
+    end
+    for _, name in ipairs(manifest.timers) do add("run the timer %s", name) end
+    if manifest.questions > 0 then add "ask buyers questions" end
+    if manifest.page then add "add to the shop or the staff page" end
+    return out
+end
+
+--- Returns the permissions of `manifest` that the installed `record` lacks.
+local function added_permissions(manifest, record)
+    local had, out = {}, json.list {}
+    for _, text in ipairs(record and permissions_of(record.manifest) or {}) do had[text] = true end
+    for _, text in ipairs(permissions_of(manifest)) do
+        if not had[text] then out[#out + 1] = text end
+    end
+    return out
+end
+
+-- ---- Changing a record ------------------------------------------------------------------
+
+local function change_response(record, extra)
+    extra = extra or {}
+    extra.name, extra.version, extra.revision = record.name, record.manifest.version, record.revision
+    extra.enabled, extra.sha256 = record.enabled, record.sha256
+    return extra
+end
+
+local function check_expected(req, name, record)
+    local active = record and record.revision or 0
+    if req.expect and req.expect ~= active then
+        reject("CONFLICT", ("expected revision %d of the plugin %s, but %s"):format(req.expect, name,
+            record and ("revision %d is active"):format(active) or "it is not installed"),
+            ("check `plugin show %s`, then try again"):format(name))
+    end
+end
+
+local function check_command_names(tx, manifest)
+    local own = {}
+    for _, one in ipairs(manifest.commands) do own[one.name] = true end
+    for _, other in ipairs(installed(tx)) do
+        for _, one in ipairs(other.name ~= manifest.name and other.manifest.commands or {}) do
+            if own[one.name] then
+                reject("CONFLICT", ("the plugin %s already defines the command '%s'"):format(other.name, one.name),
+                    "rename the command, or remove that plugin")
+            end
+        end
+    end
+end
+
+--- Applies --set and --unset to `values`, and returns the values that the schema knows and the resulting settings.
+local function apply_settings(req, manifest, values)
+    local kept = {}
+    for _, field in ipairs(manifest.settings) do kept[field.name] = values[field.name] end
+    local function check(ok, message, name)
+        if ok then return ok end
+        reject("BADARG", ("plugin %s: %s"):format(manifest.name, message), name and ("add --set %s=VALUE"):format(name))
+    end
+    for _, name in ipairs(req.unset or {}) do kept[check(settings.find(manifest.settings, name)).name] = nil end
+    for _, assignment in ipairs(req.set or {}) do check(settings.assign(manifest.settings, assignment, kept)) end
+    return kept, check(settings.resolve(manifest.settings, kept))
+end
+
+--- Makes a revision the active one, and returns the new record. The revision that it replaces remembers its settings.
+local function activate(tx, req, old, revision, values)
+    local manifest = revision.manifest
+    check_command_names(tx, manifest)
+    local record = { name = manifest.name, enabled = not old or old.enabled, revision = revision.revision,
+        sha256 = revision.sha256, author = revision.author, time = revision.time, manifest = manifest }
+    record.values, record.settings = apply_settings(req, manifest, values)
+    local replaced = old and tx:get(revision_key(old.name, old.revision))
+    if replaced then
+        replaced.values = old.values
+        tx:set(revision_key(old.name, old.revision), replaced)
+    end
+    save(tx, record.name, record)
+    return record
+end
+
+local function change_settings(tx, req, record)
+    local before = json.encode(record.values)
+    record.values, record.settings = apply_settings(req, record.manifest, record.values)
+    if json.encode(record.values) == before then return change_response(record, { already = true }) end
+    save(tx, record.name, record)
+    return change_response(record)
+end
+
+-- ---- Installing ---------------------------------------------------------------------------
+
+local function is_path(path)
+    return type(path) == "string" and #path <= 200 and path:find "^[%w_%-][%w_%-./]*$" and not path:find "/[./]"
+        and not path:find "/$"
+end
+
+--- Returns the files of `source`, which is a JSON bundle or the name of a shipped plugin.
+local function files_of(tx, source)
+    if not source:find "^%s*{" then
+        local name = source:gsub("^usher:", "")
+        return plugin.is_name(name) and tx:plugin_files(name) or reject("NOTFOUND",
+            ("no plugin named '%s' is shipped with Usher"):format(name:sub(1, 64)),
+            "to install your own, run `usher plugin install FOLDER`")
+    end
+    local given, message = json.decode(source)
+    if type(given) ~= "table" then reject("BADARG", "source: " .. tostring(message)) end
+    local files, count, bytes = {}, 0, 0
+    for path, text in pairs(given) do
+        if type(text) == "table" and type(text.base64) == "string" then
+            text = require("usher.crypto").from_base64(text.base64)
+        end
+        if not is_path(path) or type(text) ~= "string" then
+            reject("BADARG", ("source: '%s' is not a valid file of a plugin"):format(tostring(path)),
+                'a bundle is {"plugin.lua": "text", "page/logo.png": {"base64": "..."}}; '
+                .. "a path has letters, digits, '_', '-', '.' and '/'")
+        end
+        files[path], count, bytes = text, count + 1, bytes + #path + #text
+    end
+    if count > FILES_MAX or bytes > BUNDLE_BYTES_MAX then
+        reject("TOOBIG", ("the plugin has %d files and %d bytes, but the limits are %d files and %d bytes"):format(
+            count, bytes, FILES_MAX, BUNDLE_BYTES_MAX))
+    end
+    return files
+end
+
+local function add_revision(tx, req, old, manifest, base64, sha256)
+    local name, stored = manifest.name, revisions_of(tx, manifest.name)
+    local revision = { revision = (stored[1] and stored[#stored].revision or 0) + 1, previous = old and old.revision,
+        sha256 = sha256, author = tx.user.name ~= "" and tx.user.name or req.author or "", time = tx.now,
+        manifest = manifest }
+    local record = activate(tx, req, old, revision, old and old.values or {})
+    tx:set(revision_key(name, revision.revision), revision)
+    put_files(tx, name, revision.revision, base64)
+    if #stored >= REVISIONS_STORED then -- A rollback needs the revision that was just replaced.
+        drop_revision(tx, name, stored[stored[1].revision == revision.previous and 2 or 1].revision)
+    end
+    return record
+end
+
+local function install(tx, req)
+    local files = files_of(tx, req.source)
+    local manifest = tx:plugin_inspect(files)
+    local old = tx:get(RECORD .. manifest.name)
+    check_expected(req, manifest.name, old)
+    local base64, sha256 = tx:plugin_bundle(files)
+    local adds = added_permissions(manifest, old)
+    local response
+    if req.check then
+        check_command_names(tx, manifest)
+        response = { name = manifest.name, version = manifest.version, sha256 = sha256,
+            already = old and old.sha256 == sha256 or nil }
+    elseif old and old.sha256 == sha256 then
+        response = change_settings(tx, req, old)
+    else
+        if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
+            reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
+        end
+        response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
+        if not req.yes and not tx.dry_run then
+            reject("DENIED", ("the plugin %s %s: %s"):format(manifest.name, old and "now also asks to" or "asks to",
+                adds[1] and table.concat(adds, "; ") or "do nothing that needs a permission"),
+                "`plugin check` shows the full list; add --yes to install it")
+        end
+    end
+    response.before, response.permissions, response.adds = old and old.revision or 0, permissions_of(manifest), adds
+    return response
+end
+
+-- ---- The other changes ----------------------------------------------------------------------
+
+local changes = { set = change_settings }
+
+local function switch(tx, record, enabled)
+    if record.enabled == enabled then return change_response(record, { already = true }) end
+    record.enabled = enabled
+    save(tx, record.name, record)
+    return change_response(record)
+end
+
+function changes.enable(tx, _, record) return switch(tx, record, true) end
+
+function changes.disable(tx, _, record) return switch(tx, record, false) end
+
+function changes.rollback(tx, req, record)
+    local name = record.name
+    local to = req.revision or tx:get(revision_key(name, record.revision)).previous
+    if to == record.revision then return change_response(record, { already = true }) end
+    local revision = to and tx:get(revision_key(name, to))
+    if not revision then
+        reject("NOTFOUND", to and ("revision %d of the plugin %s is not stored"):format(to, name)
+            or ("the plugin %s has no earlier revision"):format(name),
+            ("`plugin show %s` lists its revisions, and `plugin disable %s` turns it off"):format(name, name))
+    end
+    -- A setting keeps its current value if that revision accepts it, and otherwise gets back the value that it had.
+    local values, current = revision.values or {}, {}
+    for _, field in ipairs(record.manifest.settings) do current[field.name] = true end
+    for _, field in ipairs(revision.manifest.settings) do
+        local value = record.values[field.name]
+        if current[field.name] and (value == nil and not field.required or value ~= nil
+            and not settings.fault(field, value)) then
+            values[field.name] = value
+        end
+    end
+    return change_response(activate(tx, req, record, revision, values),
+        { before = record.revision, adds = added_permissions(revision.manifest, record) })
+end
+
+--- Deletes a plugin's data while the budget lasts, and returns the number of deleted keys.
+local function purge(tx, name)
+    local count = 0
+    repeat
+        local keys = tx:keys(DATA .. name .. "/", nil, 200)
+        for _, key in ipairs(keys) do tx:set(key, nil) end
+        count = count + #keys
+    until #keys == 0 or count >= 10000 or tx:used() >= USED_MAX
+    return count
+end
+
+local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1] ~= nil end
+
+local function remove(tx, req)
+    local name = req.name
+    local leftover = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
+    if not leftover then
+        check_expected(req, name, record_of(tx, name))
+        for _, one in ipairs(revisions_of(tx, name)) do drop_revision(tx, name, one.revision) end
+        save(tx, name, nil)
+    end
+    local purged = req.purge and purge(tx, name) or nil
+    return { name = name, removed = true, purged = purged, data_left = has_data(tx, name) }
+end
+
+--- The arguments that only some verbs accept.
+local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback = true }, unset = { set = true },
+    purge = { remove = true } }
+
+local function change(tx, req)
+    for key, verbs in pairs(VERBS_OF) do
+        local value = req[key]
+        if value and (type(value) ~= "table" or value[1]) and not verbs[req.verb] then
+            reject("BADARG", ("`plugin %s` does not take %s"):format(req.verb,
+                key == "revision" and "a revision" or "--" .. key))
+        end
+    end
+    if req.verb == "remove" then return remove(tx, req) end
+    local record = record_of(tx, req.name)
+    check_expected(req, req.name, record)
+    return changes[req.verb](tx, req, record)
+end
+
+--- Responds to a repeated request with the plugin's current state.
+local function change_again(tx, req)
+    local record = tx:get(RECORD .. req.name)
+    if record then return change_response(record) end
+    return { name = req.name, removed = true, data_left = has_data(tx, req.name) }
+end
+
+local function install_again(tx, req)
+    local _, sha256 = tx:plugin_bundle(files_of(tx, req.source))
+    for _, record in ipairs(installed(tx)) do
+        if record.sha256 == sha256 then return change_response(record) end
+    end
+    return { sha256 = sha256, already = true }
+end
+
+-- ---- Reading ----------------------------------------------------------------------------------
+
+local function list_entry(record)
+    return { name = record.name, version = record.manifest.version, summary = record.manifest.summary,
+        enabled = record.enabled, revision = record.revision, author = record.author, time = record.time,
+        sha256 = record.sha256 }
+end
+
+local function details(tx, record)
+    local out, manifest = list_entry(record), record.manifest
+    out.permissions, out.secrets, out.jobs = permissions_of(manifest), manifest.secrets, manifest.jobs
+    out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
+    for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
+    for _, one in ipairs(revisions_of(tx, record.name)) do
+        table.insert(out.revisions, 1, { revision = one.revision, version = one.manifest.version, author = one.author,
+            time = one.time, sha256 = one.sha256, active = one.revision == record.revision })
+    end
+    for path in pairs(tx:plugin_files(record.name, record.revision)) do out.files[#out.files + 1] = path end
+    return out
+end
+
+local function read(tx, req)
+    if not req.name then
+        local list = json.list {}
+        for i, record in ipairs(installed(tx)) do list[i] = list_entry(record) end
+        return list
+    end
+    local record = record_of(tx, req.name)
+    local out = details(tx, record)
+    if req.only then
+        out.text = tx:plugin_files(record.name, record.revision)[req.only]
+        if not out.text or not utf8.len(out.text) then
+            reject("NOTFOUND", ("the plugin %s has no text file %s"):format(record.name, req.only))
+        end
+    end
+    return out
+end
+
+local SET = { "set", "string", many = true, meta = "NAME=VALUE", help = "give a setting this value" }
+local EXPECT = { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" }
+
+return {
+    command {
+        name = "install-plugin", group = "policy", kind = "transaction", access = "admin",
+        since = "0.3.0", response = "PluginChange",
+        summary = "Install or upgrade a plugin from a bundle",
+        example = [[install-plugin '{"plugin.lua":"return plugin{name=\"hello\"}"}' --yes]],
+        description = [[Stores a plugin as a new revision and activates it on every node, for all requests after the
+            log entry that installs it. An upgrade keeps the plugin's settings and data, and a disabled plugin stays
+            disabled. If the files equal the active revision, only `--set` has an effect.
+
+            This command is meant for programs. From a shell, prefer `usher plugin install FOLDER`.]],
+        args = {
+            { "source", "string", meta = "BUNDLE|NAME",
+                help = "a JSON object that maps paths to their text, or the name of a shipped plugin" },
+        },
+        options = {
+            SET, EXPECT,
+            { "yes", "bool", help = "grant what the plugin asks for" },
+            { "check", "bool", help = "only load the plugin and return what it asks for" },
+            { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
+        },
+        errors = {
+            BADARG = "The bundle is malformed or does not load, or a setting is missing or invalid.",
+            DENIED = "`--yes` is missing.",
+            NOTFOUND = "No shipped plugin has this name.",
+            CONFLICT = "The active revision is not the expected one, another plugin has a command with the same name, "
+                .. "or the cluster is below feature level 3.",
+            LIMIT = "32 plugins are already installed.",
+            TOOBIG = "The plugin has more than 256 files or 1 MiB.",
+        },
+        run = install,
+        again = install_again,
+    },
+    command {
+        name = "change-plugin", group = "policy", kind = "transaction", access = "admin",
+        since = "0.3.0", response = "PluginChange",
+        summary = "Configure, enable, disable, roll back or remove a plugin",
+        example = "change-plugin hello disable",
+        description = [[Changes an installed plugin on every node. `rollback` activates the revision that the active
+            one replaced, or the given one. `remove` deletes the plugin's code and settings. It keeps its jobs, and
+            keeps its data unless `--purge` is given. A purge deletes up to 10,000 keys, so repeat it while the
+            response has `"data_left": true`.
+
+            This command is meant for programs. From a shell, prefer `usher plugin VERB NAME`.]],
+        args = {
+            { "name", "string", help = "the plugin's name" },
+            { "verb", { "set", "enable", "disable", "rollback", "remove" }, meta = "VERB", help = "what to do" },
+            { "revision", "int", optional = true, help = "for rollback: the revision to activate" },
+        },
+        options = {
+            SET, EXPECT,
+            { "unset", "string", many = true, meta = "NAME", help = "for set: return a setting to its default" },
+            { "purge", "bool", help = "for remove: also delete the plugin's data" },
+        },
+        errors = {
+            BADARG = "A setting is unknown, missing or invalid, or an argument does not fit the verb.",
+            NOTFOUND = "The plugin is not installed, or the revision is not stored.",
+            CONFLICT = "The active revision is not the expected one.",
+        },
+        run = change,
+        again = change_again,
+    },
+    command {
+        name = "plugins", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
+        since = "0.3.0", response = "PluginListEntry[]|PluginDetails",
+        summary = "List the installed plugins, or show one",
+        example = "plugins",
+        description = [[Without an argument, lists the installed plugins in the order in which they run. With a name,
+            returns that plugin's permissions, its revisions, and its settings with everything that a form needs.]],
+        args = { { "name", "string", optional = true, help = "the plugin to show" } },
+        options = { { "only", "string", meta = "FILE", help = "also return the text of this file" } },
+        errors = { NOTFOUND = "The plugin is not installed, or has no such file." },
+        run = read,
+    },
+}

@@ -1,0 +1,123 @@
+--- Loads the Lua files of a policy or a plugin, in the policy VM or a script VM.
+---
+--- Each bundle has its own `require`, its own instances of its modules, and read-only globals. In its main file,
+--- reading an unknown global is an error. Its other files may be ordinary Lua libraries, which test for optional
+--- features, so they also see `_G` and placeholders for the standard functions that the sandbox leaves out.
+local did_you_mean = require "engine.did_you_mean"
+
+local M = {}
+
+--- Globals of other Lua versions and runtimes. A library reads them as nil.
+local ABSENT = {}
+for name in ("bit bit32 getfenv jit loadstring module newproxy ngx setfenv unpack"):gmatch "%S+" do
+    ABSENT[name] = true
+end
+
+--- Standard libraries and functions that the sandbox leaves out. A library may name them, but not call them.
+local MISSING_LIBRARIES = { "coroutine", "debug", "io", "os" }
+local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "print", "warn" }
+
+local function failing(text, ...)
+    local message = text:format(...)
+    return function() error(message, 2) end
+end
+
+--- Replaces `xpcall`, whose handler the budget could not interrupt. This handler runs after the stack has unwound.
+local function late_xpcall(f, handler, ...)
+    local results = table.pack(pcall(f, ...))
+    if results[1] then return table.unpack(results, 1, results.n) end
+    return false, (select(2, pcall(handler, results[2])))
+end
+
+local function raise_unknown_global(globals, name)
+    local near = type(name) == "string" and did_you_mean.nearest(name, globals)
+    error(("there is no global '%s'%s"):format(tostring(name), near and ("; did you mean '%s'?"):format(near) or ""), 3)
+end
+
+local function copy_of(t)
+    local out = {}
+    for key, value in next, t do out[key] = value end
+    return out
+end
+
+--- Returns the environment of a bundle's modules.
+local function module_environment(globals, lock, loaded)
+    local own = copy_of(globals)
+    for _, name in ipairs(MISSING_LIBRARIES) do
+        own[name] = lock(setmetatable({}, { __index = function(_, key)
+            return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
+        end }))
+    end
+    for _, name in ipairs(MISSING_FUNCTIONS) do
+        own[name] = own[name] or failing("there is no global '%s' in the sandbox", name)
+    end
+    own.xpcall = late_xpcall
+    own.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
+        searchpath = failing "there is no package.searchpath in the sandbox" }
+    local lenient = copy_of(own)
+    own._G = lock(lenient)
+    lenient._G = own._G
+    return lock(setmetatable(own, { __index = function(_, name)
+        if not ABSENT[name] then raise_unknown_global(globals, name) end
+    end }))
+end
+
+local STANDARD = { math = true, string = true, table = true, utf8 = true }
+
+---@class BundleOptions
+---@field files table<string, string> The contents of each file, by its path.
+---@field chunks table The functions of src/sandbox/chunks.h.
+---@field builtin fun(name: string): any Returns a built-in module, or raises an error.
+---@field prefix? string The text before each file's path in error messages.
+---@field globals? table Globals in addition to those of the VM. The value false hides one.
+
+--- Runs the main file of a bundle and returns its result.
+---@param options BundleOptions
+---@param main string The path of the main file.
+---@return any
+function M.run(options, main)
+    local files, chunks, prefix = options.files, options.chunks, options.prefix or ""
+    local globals = chunks.globals()
+    for name, value in pairs(options.globals or {}) do globals[name] = value or nil end
+    local loaded, loading, module_env = {}, {}, nil
+
+    -- Returns true and the module, or false and the error.
+    local function load_module(name)
+        local path = name:gsub("%.", "/")
+        local file = files[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"
+        if name:find "^usher%.." or not files[file] and name:find "^engine%." then
+            return pcall(options.builtin, name)
+        end
+        module_env = module_env or module_environment(globals, chunks.lock, loaded)
+        if files[file] then
+            local compiled, chunk = pcall(chunks.compile, files[file], prefix .. file, module_env)
+            if not compiled then return false, chunk end
+            return pcall(chunk, name)
+        elseif name == "cjson" or name == "cjson.safe" then -- Each bundle has its own settings for it.
+            return true, options.builtin("engine." .. name).new()
+        elseif STANDARD[name] then
+            return true, module_env[name]
+        end
+        return false, ("module '%s' not found: there is no %s.lua in the bundle"):format(name, path)
+    end
+
+    globals.require = chunks.raising(function(name)
+        if type(name) ~= "string" or name == "" then return false, "require: invalid module name", true end
+        if loaded[name] ~= nil then return true, loaded[name] end
+        if loading[name] then return false, ("module '%s' requires itself"):format(name), true end
+        loading[name] = true
+        local ok, result = load_module(name)
+        loading[name] = nil
+        -- A missing module is the mistake of the line that requires it. Other errors have their own location.
+        if not ok then return false, result, type(result) == "string" and result:find "^module '" end
+        if result ~= nil then loaded[name] = result elseif loaded[name] == nil then loaded[name] = true end
+        return true, loaded[name]
+    end)
+
+    local env = chunks.lock(setmetatable(copy_of(globals), { __index = function(_, name)
+        raise_unknown_global(globals, name)
+    end }))
+    return (chunks.compile(files[main], prefix .. main, env)((main:gsub("%.lua$", ""))))
+end
+
+return M

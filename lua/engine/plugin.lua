@@ -1,0 +1,246 @@
+--- Loads a plugin's files and validates its `plugin{...}`. The policy VM and the script VMs both use this module, so
+--- they agree on what a plugin is (docs/guides/write-plugin.md).
+local bundle = require "engine.bundle"
+local did_you_mean = require "engine.did_you_mean"
+local methods = require "engine.plugin_methods"
+local policy = require "engine.policy"
+local settings = require "engine.plugin_settings"
+
+local M = {}
+
+local NAME_BYTES_MAX = 32 -- The same as PLUGIN_NAME_BYTES_MAX in src/base/limits.h.
+local COMMANDS_MAX = 32 -- The same as PLUGIN_COMMANDS_MAX.
+local TEXT_BYTES_MAX = 200
+local RESERVED_NAMES = { policy = true, usher = true }
+
+local function fail(text, ...) error(text:format(...), 0) end
+
+local function check_type(what, value, wanted)
+    if type(value) ~= wanted then fail("%s must be a %s, not a %s", what, wanted, type(value)) end
+    return value
+end
+
+local function check_keys(what, t, known)
+    for key in pairs(t) do
+        if not known[key] then fail("%sunknown key '%s'%s", what, tostring(key), did_you_mean.hint(key, known)) end
+    end
+end
+
+local function check_list(what, list)
+    local fault = policy.list_fault(check_type(what, list, "table"))
+    if fault then fail("%s%s", what, fault) end
+    return list
+end
+
+--- Validates a list of names that match `pattern`, and returns a sorted copy.
+local function name_list(what, list, pattern)
+    local out = json.list {}
+    for i, name in ipairs(check_list(what, list or {})) do
+        if type(name) ~= "string" or not name:find(pattern) then fail("%s[%d] is not a valid name", what, i) end
+        out[i] = name
+    end
+    table.sort(out)
+    return out
+end
+
+local function sorted_keys(t)
+    local out = json.list {}
+    for key in pairs(t) do out[#out + 1] = tostring(key) end
+    table.sort(out)
+    return out
+end
+
+--- Returns whether `name` is a valid name for a plugin.
+---@param name any
+---@return boolean
+function M.is_name(name)
+    return type(name) == "string" and #name <= NAME_BYTES_MAX and name:find "^%l[%l%d_%-]*$" ~= nil
+        and not RESERVED_NAMES[name]
+end
+
+local function one_line(what, text)
+    if #check_type(what, text, "string") > TEXT_BYTES_MAX or text:find "%c" or not utf8.len(text) then
+        fail("%s must be one line of at most %d bytes", what, TEXT_BYTES_MAX)
+    end
+    return text
+end
+
+local NEEDS = { commands = true, tx = true, http = true, mail = true }
+
+local function read_needs(needs)
+    check_keys("needs: ", needs, NEEDS)
+    local out = { commands = name_list("needs.commands", needs.commands, "^%a[%w_:%-]*$"),
+        tx = name_list("needs.tx", needs.tx, "^[%w_]+$"),
+        http = check_type("needs.http", needs.http or false, "boolean"),
+        mail = check_type("needs.mail", needs.mail or false, "boolean") }
+    for _, name in ipairs(out.tx) do
+        if not methods.declared[name] then
+            fail("needs.tx: '%s' is not a method that a plugin can declare%s", name,
+                did_you_mean.hint(name, methods.declared))
+        end
+    end
+    return out
+end
+
+local function read_hooks(hooks)
+    for name, hook in pairs(hooks) do
+        if not policy.HOOKS[name] then
+            fail("hooks: unknown hook '%s'%s", tostring(name), did_you_mean.hint(name, policy.HOOKS))
+        end
+        check_type("hooks." .. name, hook, "function")
+    end
+    return hooks
+end
+
+local function read_rules(list)
+    if rawget(list, "check") or rawget(list, "seat") then fail "rules is a rule, not a list of rules" end
+    local out = {}
+    for i, entry in ipairs(check_list("rules", list)) do
+        local ok, one = pcall(policy.rule, entry)
+        if not ok then fail("rules[%d]: %s", i, tostring(one)) end
+        if one.overbook then fail("rules[%d]: only a policy's rule can allow overbooking", i) end
+        one.name = one.name or "rule " .. i
+        out[i] = one
+    end
+    return out
+end
+
+--- Returns the commands as one list. An element of `list` may be a list, because a module can return several commands.
+local function read_commands(list, out)
+    if list.name ~= nil then fail "commands is a command, not a list of commands" end
+    out = out or {}
+    for i, entry in ipairs(check_list("commands", list)) do
+        if check_type(("commands[%d]"):format(i), entry, "table").name == nil and entry[1] ~= nil then
+            read_commands(entry, out)
+        else
+            local name = check_type(("commands[%d].name"):format(i), entry.name, "string")
+            check_type(("command '%s': run"):format(name), entry.run, "function")
+            out[#out + 1] = entry
+        end
+    end
+    return out
+end
+
+local function read_jobs(jobs)
+    for name, handler in pairs(jobs) do
+        if type(name) ~= "string" or #name > 64 or not name:find "^[%w_.%-]+$" then
+            fail("jobs: '%s' is not a valid name for a job", tostring(name))
+        end
+        check_type("jobs." .. name, handler, "function")
+    end
+    return jobs
+end
+
+local function unchanged(section) return section end
+
+--- The sections of `plugin{...}`. Each function gets the section's table, which is empty if the plugin omits it. It
+--- returns the validated section or raises an error.
+---@type table<string, fun(section: table): table>
+local SECTIONS = {
+    settings = settings.schema,
+    secrets = function(list) return name_list("secrets", list, "^%a[%w_]*$") end,
+    needs = read_needs,
+    hooks = read_hooks,
+    rules = read_rules,
+    commands = read_commands,
+    jobs = read_jobs,
+    timers = unchanged,
+    routes = unchanged,
+    questions = unchanged,
+    page = unchanged,
+}
+
+local KEYS = { name = true, version = true, summary = true }
+for key in pairs(SECTIONS) do KEYS[key] = true end
+
+--- Validates the argument of `plugin{...}` and returns the plugin's definition. It has every section. `commands` holds
+--- the transaction commands, and `node_commands` those with `kind = "node"`. Raises an error if it is invalid.
+---@param spec table
+---@return table definition
+function M.define(spec)
+    check_keys("", spec, KEYS)
+    if not M.is_name(spec.name) then
+        fail("name must start with a lowercase letter, have at most %d lowercase letters, digits, '-' and '_', "
+            .. "and be neither 'policy' nor 'usher'", NAME_BYTES_MAX)
+    end
+    local out = { name = spec.name, version = one_line("version", spec.version or "0"),
+        summary = one_line("summary", spec.summary or "") }
+    for key, read in pairs(SECTIONS) do
+        out[key] = read(spec[key] == nil and {} or check_type(key, spec[key], "table"))
+    end
+    local commands, seen = out.commands, {}
+    if #commands > COMMANDS_MAX then fail("commands: the limit is %d commands", COMMANDS_MAX) end
+    out.commands, out.node_commands = {}, {}
+    for _, one in ipairs(commands) do
+        if seen[one.name] then fail("commands: '%s' is defined twice", one.name) end
+        seen[one.name] = true
+        table.insert(one.kind == "node" and out.node_commands or out.commands, one)
+    end
+    return out
+end
+
+---@class PluginLoadOptions
+---@field name? string The name under which the plugin is installed. It is nil before the installation.
+---@field files table<string, string> The contents of each file, by its path.
+---@field chunks table The functions of src/sandbox/chunks.h.
+---@field builtin fun(name: string): any Returns a built-in module, or raises an error.
+---@field globals? table Globals in addition to those of the VM. The value false hides one.
+
+--- Runs plugin.lua in its own environment and returns the result of `define`. Raises an error if that fails.
+---@param options PluginLoadOptions
+---@return table definition
+function M.load(options)
+    local prefix = options.name and options.name .. "/" or ""
+    if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
+    local declared
+    -- Each VM validates the commands of its own kind after loading, so `command` only passes them through.
+    local globals = { policy = false, command = unchanged, rule = policy.rule, deny = policy.deny,
+        plugin = function(spec)
+            declared = spec
+            return spec
+        end }
+    for name, value in pairs(options.globals or {}) do globals[name] = value end
+    local spec = bundle.run({ files = options.files, chunks = options.chunks, builtin = options.builtin,
+        prefix = prefix, globals = globals }, "plugin.lua")
+    if type(spec) ~= "table" or not rawequal(spec, declared) then
+        fail("%splugin.lua must return plugin{...}", prefix)
+    end
+    local ok, definition = pcall(M.define, spec)
+    if not ok then fail("%splugin.lua: %s", prefix, tostring(definition)) end
+    if options.name and definition.name ~= options.name then
+        fail("%splugin.lua: the name is now '%s'", prefix, definition.name)
+    end
+    return definition
+end
+
+local function map(list, f)
+    local out = json.list {}
+    for i, one in ipairs(list) do out[i] = f(one) end
+    return out
+end
+
+--- Returns the manifest of a definition: everything that can be known about the plugin without running it, as data.
+---@param definition table
+---@return table manifest
+function M.manifest(definition)
+    local d, commands = definition, json.list {}
+    for _, kind in ipairs { "commands", "node_commands" } do
+        for _, one in ipairs(d[kind]) do
+            commands[#commands + 1] = { name = one.name, kind = kind == "commands" and "transaction" or "node",
+                access = one.guest and "guest" or one.access }
+        end
+    end
+    return {
+        name = d.name, version = d.version, summary = d.summary,
+        settings = d.settings, secrets = d.secrets, needs = d.needs, commands = commands,
+        hooks = sorted_keys(d.hooks), jobs = sorted_keys(d.jobs), timers = sorted_keys(d.timers),
+        rules = map(d.rules, function(one) return { name = one.name, on = sorted_keys(one.on) } end),
+        routes = map(d.routes, function(one)
+            return { method = one.method or one[1], path = one.path or one[2], access = one.access or "operator" }
+        end),
+        questions = #d.questions,
+        page = next(d.page) and d.page or nil,
+    }
+end
+
+return M

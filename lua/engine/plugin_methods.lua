@@ -1,0 +1,22 @@
+--- The `tx` methods that plugins may use. A method that is not listed here is out of their reach, so that a new method
+--- is safe by default. `get`, `set`, `keys` and `settings` have their own versions in engine/plugin_runner.lua.
+local function set_of(names)
+    local out = {}
+    for name in names:gmatch "%S+" do out[name] = true end
+    return out
+end
+
+return {
+    --- Every plugin has these methods. They only read, or change what belongs to the plugin.
+    ---@type table<string, true>
+    granted = set_of [[
+        attempt best chart chart_plan charts code_applied codes count each_order enqueue event events judge ledger near
+        order orders random raw rulesets seats_view single ticket tickets used within
+    ]],
+    --- A plugin has these methods if it lists them in `needs.tx`.
+    ---@type table<string, true>
+    declared = set_of [[
+        amend block chart_put chart_remove confirm emit event_put event_rechart event_remove event_set extend finish
+        forget give order_drop pay refund reissue reseat set_answers set_contact split swap take unblock
+    ]],
+}

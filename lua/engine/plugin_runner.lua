@@ -1,0 +1,267 @@
+--- Runs the hooks, rules and transaction commands of plugins in the policy VM, beside the policy.
+---
+--- A plugin's code never receives anything that the policy or another plugin also uses. It has its own `tx`, its own
+--- instances of the built-in modules, and copies of all tables. Its permissions therefore depend only on the `tx` that
+--- it holds. They come from the stored manifest, which is what the operator approved.
+local methods = require "engine.plugin_methods"
+local plugin = require "engine.plugin"
+
+local M = {}
+
+--- The functions of src/policy/engine/loading/plugin_load.c. The VM sets this field.
+---@type table
+M.native = nil
+
+--- The rules of all enabled plugins by verb, or nil if there are none.
+---@type table<string, Rule[]>|nil
+M.rules = nil
+
+--- Whether any of those rules has a `seat` function.
+M.seat_rules = false
+
+--- The questions of all enabled plugins, in the order of the plugins' names.
+---@type table[]
+M.questions = {}
+
+local DATA_PREFIX = "\1plugin-data/"
+local KEY_BYTES_MAX = 400
+local DEPTH_MAX = 16
+
+--- Returns a deep copy without metatables. Each function in it is replaced by the result of `replace`, or left out.
+local function copy(value, replace, depth)
+    if type(value) == "function" then return replace and replace(value) or nil end
+    if type(value) ~= "table" then return value end
+    depth = depth or 1
+    if depth > DEPTH_MAX then error(("a table is nested more than %d deep"):format(DEPTH_MAX), 0) end
+    local out = json.is_list(value) and json.list {} or {}
+    for key, member in next, value do out[key] = copy(member, replace, depth + 1) end
+    return out
+end
+
+-- ---- What a plugin sees -----------------------------------------------------------------
+
+local OUTSIDE = "%s is not available in hooks, rules and transaction commands, which run inside a transaction: "
+    .. "use it in a job, which tx:enqueue starts"
+
+--- Returns a placeholder for a global of the script VM. plugin.lua may name it, but calling it is an error.
+local function script_global(name)
+    return setmetatable({}, { __metatable = false,
+        __call = function() error(OUTSIDE:format(name), 2) end,
+        __index = function(_, key) return script_global(("%s.%s"):format(name, tostring(key))) end })
+end
+
+local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "print", "show", "append" }
+
+local function load_definition(name, files)
+    local globals = { rule = rule, deny = deny }
+    for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
+    return plugin.load { name = name, files = files, chunks = M.native.chunks, globals = globals,
+        builtin = M.native.new_require() }
+end
+
+--- Adds `get`, `set` and `keys` for the plugin's own key space to `own`.
+local function add_data_methods(own, name, tx)
+    local prefix = DATA_PREFIX .. name .. "/"
+    local function full_key(key, shortest)
+        if type(key) == "number" then key = tostring(key) end
+        if type(key) ~= "string" or #key < shortest or #key > KEY_BYTES_MAX then
+            error(("a key must be a string of 1 to %d bytes"):format(KEY_BYTES_MAX), 3)
+        end
+        return prefix .. key
+    end
+    function own.get(_, key) return tx:get(full_key(key, 1)) end
+    function own.set(_, key, value) return tx:set(full_key(key, 1), value) end
+    function own.keys(_, start, after, limit)
+        local keys = tx:keys(full_key(start or "", 0), after and full_key(after, 0), limit)
+        for i, key in ipairs(keys) do keys[i] = key:sub(#prefix + 1) end
+        return keys
+    end
+end
+
+local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true, feature_level = true }
+
+--- Returns the `tx` of a plugin.
+local function new_tx(record)
+    local tx, name = M.native.tx, record.name
+    local own = {}
+    for method in pairs(methods.granted) do own[method] = M.native.method(method) end
+    for _, method in ipairs(record.manifest.needs.tx) do
+        own[method] = methods.declared[method] and M.native.method(method) or nil
+    end
+    add_data_methods(own, name, tx)
+    function own.settings(_, event) return copy(tx:settings(event)) end
+    own.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = M.native.chunks.lock(record.settings) },
+        { __index = function(_, key)
+            error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
+        end }))
+    return M.native.new_tx(name, setmetatable(own, { __index = function(_, key)
+        if SHARED_FIELDS[key] then return tx[key] end
+        if key == "user" then return copy(tx.user) end
+        if key == "secrets" then error(OUTSIDE:format "a secret", 2) end
+        if methods.declared[key] then
+            error(("tx:%s is not permitted; declare it with needs = { tx = { %q } }"):format(key, key), 2)
+        elseif type(key) == "string" and M.native.method(key) then
+            error(("tx:%s is not available to plugins"):format(key), 2)
+        end
+        error(("tx has no field '%s'"):format(tostring(key)), 2)
+    end }))
+end
+
+--- Copies a field of an ask. A place that stands for a suggested seat is a table that inherits from the seat.
+local function copy_field(value)
+    if type(value) ~= "table" then return value end
+    local out = {}
+    for key, member in next, value do out[key] = copy_field(member) end
+    local seat = getmetatable(value) and rawget(value, "seat")
+    return seat and setmetatable(out, { __index = function(_, key) return seat[key] end }) or out
+end
+
+--- Returns a view of an ask that copies each field on first use, so that a plugin cannot change what others see.
+local function view_of(ask)
+    return setmetatable({}, { __metatable = false, __index = function(view, key)
+        local value = copy_field(ask[key])
+        rawset(view, key, value)
+        return value
+    end })
+end
+
+-- ---- Preparing a plugin's parts -----------------------------------------------------------
+
+--- Returns a rule as engine/rule_runner.lua runs it.
+local function prepare_rule(original, name, guard)
+    local what = ("rule '%s'"):format(original.name)
+    local out = copy(original)
+    out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
+    out.fail = guard(what, function(message) error(message, 0) end)
+    local last_ask, last_event, view -- tx:best calls `seat` for many seats with one ask, on which a rule may cache.
+    for _, member in ipairs { "check", "seat" } do
+        local f = original[member]
+        if f then
+            local guarded = guard(what, f)
+            out.where[member] = M.native.where(f)
+            out[member] = function(tx, ask, seat, place)
+                if ask ~= last_ask or rawget(ask, "event") ~= last_event then
+                    last_ask, last_event, view = ask, rawget(ask, "event"), view_of(ask)
+                end
+                return guarded(tx, view, seat, copy_field(place))
+            end
+        end
+    end
+    return out
+end
+
+local function prepare_command(original, guard)
+    local what = ("command %s"):format(original.name)
+    local out = copy(original, function(f) return guard(what, f) end)
+    out.since = nil -- It would rank the command as a built-in one.
+    return out
+end
+
+--- Returns the hooks, rules, commands and questions of a definition, with every function bound to the plugin's `tx`.
+local function prepare(record, definition)
+    local tx = new_tx(record)
+    local function guard(what, f, is_hook) return M.native.guard(f, tx, what, is_hook) end
+    local out = { name = record.name, hooks = {}, rules = {}, commands = {} }
+    for hook, f in next, definition.hooks do out.hooks[hook] = guard("hook " .. hook, f, true) end
+    for i, one in ipairs(definition.rules) do out.rules[i] = prepare_rule(one, record.name, guard) end
+    for i, one in ipairs(definition.commands) do
+        out.commands[i] = prepare_command(one, guard)
+        M.native.check_command(out.commands[i], "transaction")
+    end
+    out.questions = copy(definition.questions, function(f) return guard("question", f) end)
+    return out
+end
+
+-- ---- Loading the installed plugins ---------------------------------------------------------
+
+local records, prepared = {}, {}
+
+--- Forgets the loaded plugins, and returns how many of the installed ones are enabled.
+---@param installed table[] The result of plugins_push().
+---@return integer
+function M.begin(installed)
+    records, prepared, M.rules, M.seat_rules, M.questions = {}, {}, nil, false, {}
+    for _, record in ipairs(installed) do
+        if record.enabled then records[#records + 1] = record end
+    end
+    return #records
+end
+
+--- Loads the i-th enabled plugin, or raises an error.
+---@param i integer
+function M.load(i)
+    local record = records[i]
+    prepared[i] = prepare(record, load_definition(record.name, record.files))
+end
+
+--- Replaces a plugin that failed to load by one whose hooks and rules fail, so that nothing is sold without them.
+---@param i integer
+---@param message string The error of `load`.
+---@return string name The plugin's name.
+function M.replace_broken(i, message)
+    local record = records[i]
+    record.files = nil
+    local function fail() error("the plugin failed to load: " .. message, 0) end
+    local definition = { hooks = {}, rules = {}, commands = {}, questions = {} }
+    for _, hook in ipairs(record.manifest.hooks) do definition.hooks[hook] = fail end
+    for k, one in ipairs(record.manifest.rules) do
+        definition.rules[k] = rule { name = one.name, on = one.on, check = fail }
+    end
+    prepared[i] = prepare(record, definition)
+    return record.name
+end
+
+--- Activates the loaded plugins. Returns a list of functions for each hook, the list of rules, and the commands by
+--- name.
+---@return table<string, function[]> hooks, Rule[] rules, table<string, table> commands
+function M.finish()
+    local hooks, rules, commands, by_verb = {}, {}, {}, {}
+    for _, one in ipairs(prepared) do
+        for name, f in pairs(one.hooks) do
+            hooks[name] = hooks[name] or {}
+            table.insert(hooks[name], f)
+        end
+        table.move(one.rules, 1, #one.rules, #rules + 1, rules)
+        table.move(one.questions, 1, #one.questions, #M.questions + 1, M.questions)
+        for _, definition in ipairs(one.commands) do
+            commands[definition.name] = commands[definition.name] or definition
+        end
+    end
+    for _, one in ipairs(rules) do
+        M.seat_rules = M.seat_rules or one.seat ~= nil
+        for verb in pairs(one.on) do
+            by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }
+            table.insert(by_verb[verb], one)
+        end
+    end
+    records, prepared, M.rules = {}, {}, rules[1] and by_verb or nil
+    return hooks, rules, commands
+end
+
+--- Returns a ruleset's rules for a verb, followed by those of the plugins. Call it only if `rules` is set.
+---@param own Rule[]
+---@param verb string
+---@return Rule[]
+function M.add_rules(own, verb)
+    local added = M.rules[verb]
+    if not added then return own end
+    local all = added.after[own]
+    if not all then
+        all = table.move(added, 1, #added, #own + 1, table.move(own, 1, #own, 1, {}))
+        added.after[own] = all
+    end
+    return all
+end
+
+--- Loads a plugin without activating it, and returns its manifest and its definition. Raises an error if it is invalid.
+---@param files table<string, string>
+---@return table manifest, table definition
+function M.inspect(files)
+    local definition = load_definition(nil, files)
+    for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
+        for _, one in ipairs(list) do M.native.check_command(copy(one, function(f) return f end), kind, true) end
+    end
+    return json.decode(json.encode(plugin.manifest(definition))), definition
+end
+
+return M

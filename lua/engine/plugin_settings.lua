@@ -1,0 +1,151 @@
+--- The settings of plugins. A plugin's schema validates the values of `--set`, and describes a form for them.
+local did_you_mean = require "engine.did_you_mean"
+local policy = require "engine.policy"
+
+local M = {}
+
+--- One entry of a plugin's `settings`, such as `{ "int", default = 3, min = 1, help = "how often to try" }`. Its first
+--- element is the type: `"string"`, `"int"`, `"number"`, `"bool"`, `"duration"`, `"url"`, `"json"`, or a list of the
+--- allowed strings. A duration is given as text such as `"15m"`, and the plugin reads it in milliseconds.
+---@class PluginSetting
+---@field help? string What the setting means. `plugin show` prints it.
+---@field default? any The value that applies until an operator sets one.
+---@field optional? boolean True if the setting may have no value. Otherwise it needs a default or `--set`.
+---@field min? number The smallest value of an `int` or a `number`.
+---@field max? number The largest value of an `int` or a `number`.
+
+local VALUE_BYTES_MAX = 4096
+local BOOLEANS = { ["true"] = true, yes = true, on = true, ["false"] = false, no = false, off = false }
+
+local function unchanged(text) return text end
+local function is_text(value) return type(value) == "string" and utf8.len(value) ~= nil end
+
+--- For each type: its description in errors, how to read it from text, and which values belong to it.
+local TYPES = {
+    string = { "text", unchanged, is_text },
+    int = { "an integer", function(text) return text:find "^%-?%d+$" and tonumber(text) end,
+        function(value) return math.type(value) == "integer" end },
+    number = { "a number", tonumber, function(value) return type(value) == "number" and value - value == 0 end },
+    bool = { "true or false", function(text) return BOOLEANS[text] end,
+        function(value) return type(value) == "boolean" end },
+    duration = { "a duration such as 15m", unchanged, function(value) return policy.duration(value) ~= nil end },
+    url = { "an http:// or https:// address", unchanged,
+        function(value) return is_text(value) and value:find "^https?://[^/%s%c][^%s%c]*$" ~= nil end },
+    json = { "JSON", function(text) return (json.decode(text)) end, function(value) return value ~= nil end },
+}
+
+local function contains(list, value)
+    for _, one in ipairs(list) do
+        if one == value then return true end
+    end
+    return false
+end
+
+--- Returns nil if the setting may have this value. Otherwise returns the end of a sentence that says what it must be.
+---@param field table An entry of the schema.
+---@param value any
+---@return string|nil
+function M.fault(field, value)
+    if field.choices then
+        return not contains(field.choices, value) and "must be one of " .. table.concat(field.choices, ", ") or nil
+    end
+    local kind = TYPES[field.type]
+    if not kind[3](value) then return "must be " .. kind[1] end
+    if field.min and value < field.min then return "must be at least " .. field.min end
+    if field.max and value > field.max then return "must be at most " .. field.max end
+    if #json.encode(value) > VALUE_BYTES_MAX then return ("must have at most %d bytes"):format(VALUE_BYTES_MAX) end
+end
+
+local KEYS = { [1] = true, help = "string", default = true, optional = "boolean", min = "number", max = "number" }
+
+--- Validates one entry of `settings`, and returns it as an entry of the schema.
+local function read_field(name, spec)
+    local function fail(text, ...) error(("settings.%s: "):format(tostring(name)) .. text:format(...), 0) end
+    if type(name) ~= "string" or not name:find "^%a[%w_]*$" then fail "a name has letters, digits and underscores" end
+    if type(spec) == "string" then spec = { spec } end
+    if type(spec) ~= "table" then fail 'a table such as { "string", help = "..." } is expected' end
+    for key, value in pairs(spec) do
+        if not KEYS[key] then fail("unknown key '%s'%s", tostring(key), did_you_mean.hint(key, KEYS)) end
+        if KEYS[key] ~= true and type(value) ~= KEYS[key] then fail("%s must be a %s", key, KEYS[key]) end
+    end
+    local field = { name = name, type = spec[1], help = spec.help, default = spec.default, min = spec.min,
+        max = spec.max, required = spec.default == nil and not spec.optional }
+    if type(field.type) == "table" then
+        field.type, field.choices = "choice", json.list { table.unpack(field.type) }
+        if not field.choices[1] then fail "the list of choices is empty" end
+        for _, choice in ipairs(field.choices) do
+            if not is_text(choice) then fail "each choice must be a string" end
+        end
+    elseif not TYPES[field.type] then
+        fail("unknown type '%s'%s", tostring(field.type), did_you_mean.hint(field.type, TYPES))
+    end
+    if (field.min or field.max) and field.type ~= "int" and field.type ~= "number" then
+        fail "min and max apply only to an int or a number"
+    end
+    local fault = field.default ~= nil and M.fault(field, field.default)
+    if fault then fail("the default %s", fault) end
+    return field
+end
+
+--- Validates a plugin's `settings` and returns their schema, sorted by name. Raises an error if they are invalid.
+---@param specs table<string, PluginSetting|string>
+---@return table[] schema
+function M.schema(specs)
+    local schema = json.list {}
+    for name, spec in pairs(specs) do schema[#schema + 1] = read_field(name, spec) end
+    table.sort(schema, function(a, b) return a.name < b.name end)
+    return schema
+end
+
+--- Returns the entry of the schema with this name, or nil and an error message.
+---@param schema table[]
+---@param name string
+---@return table|nil field, string|nil message
+function M.find(schema, name)
+    local known = {}
+    for _, field in ipairs(schema) do known[field.name] = field end
+    if known[name] then return known[name] end
+    return nil, ("there is no setting '%s'%s"):format(name, schema[1] and did_you_mean.hint(name, known) or "")
+end
+
+--- Reads `NAME=VALUE` into `values`. Returns true, or nil and an error message. The message never repeats the value.
+---@param schema table[]
+---@param assignment string
+---@param values table<string, any>
+---@return true|nil ok, string|nil message
+function M.assign(schema, assignment, values)
+    local name, text = assignment:match "^([^=]+)=(.*)$"
+    if not name then return nil, "a setting is written as NAME=VALUE" end
+    local field, unknown = M.find(schema, name)
+    if not field then return nil, unknown end
+    local value = text
+    if not field.choices then value = TYPES[field.type][2](text) end
+    local fault = M.fault(field, value)
+    if fault then return nil, ("the setting '%s' %s"):format(name, fault) end
+    values[name] = value
+    return true
+end
+
+--- Returns the settings as the plugin reads them, given the values that were set. Returns nil, an error message and
+--- the setting's name if one is missing or invalid.
+---@param schema table[]
+---@param values table<string, any>
+---@return table<string, any>|nil settings, string|nil message, string|nil name
+function M.resolve(schema, values)
+    local out = {}
+    for _, field in ipairs(schema) do
+        local value = values[field.name]
+        if value == nil then value = field.default end
+        local fault
+        if value ~= nil then
+            fault = M.fault(field, value)
+        elseif field.required then
+            fault = "needs a value" .. (field.help and (" (%s)"):format(field.help) or "")
+        end
+        if fault then return nil, ("the setting '%s' %s"):format(field.name, fault), field.name end
+        out[field.name] = value and field.type == "duration" and policy.duration(value) or value
+    end
+    return out
+end
+
+return M

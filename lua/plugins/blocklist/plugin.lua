@@ -1,0 +1,32 @@
+--- Keeps listed customers from holding, booking or receiving seats. Install it with `usher plugin install blocklist`.
+local function check(tx, ask)
+    if tx:get(ask.customer) then return nil, tx.plugin.settings.message end
+    return true
+end
+
+local function change(tx, req)
+    tx:set(req.customer, req.verb == "add" or nil)
+    return { customer = req.customer, blocked = req.verb == "add" }
+end
+
+return plugin {
+    name = "blocklist", version = "1.0", summary = "Rejects the requests of listed customers",
+    settings = {
+        message = { "string", default = "please contact the box office", help = "what a listed customer is told" },
+    },
+    rules = { rule { name = "listed", on = { "take", "confirm", "wait", "give" }, check = check } },
+    commands = {
+        command {
+            name = "blocklist", access = "operator", summary = "Add a customer to the blocklist, or remove one",
+            args = { { "verb", { "add", "remove" } }, { "customer", "customer" } },
+            run = change,
+        },
+    },
+    hooks = {
+        forget = function(tx, customer)
+            local listed = tx:get(customer)
+            tx:set(customer, nil)
+            return listed
+        end,
+    },
+}

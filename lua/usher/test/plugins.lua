@@ -1,0 +1,74 @@
+--- The methods of the test fixture that install plugins.
+local core = require "usher.test.core"
+local words = require "usher.test.words"
+
+local json = core.json
+
+---@class House
+local House = {}
+
+--- Returns the files of the plugin in a folder, which is looked up next to the spec first, or nil if there is none.
+local function read_folder(path)
+    local _, spec = words.caller()
+    local near = spec and path:sub(1, 1) ~= "/" and (spec:match "^(.*)/[^/]*$" or ".") .. "/" .. path
+    local bundle = near and core.plugin_bundle(near) or core.plugin_bundle(path)
+    if not bundle then return nil end
+    local files, at = {}, 1
+    local function next_text() -- Each text follows its length as a varint.
+        local length, shift = 0, 0
+        repeat
+            local byte = bundle:byte(at)
+            length, shift, at = length | (byte & 127) << shift, shift + 7, at + 1
+        until byte < 128
+        at = at + length
+        return bundle:sub(at - length, at - 1)
+    end
+    while at <= #bundle do
+        local name = next_text()
+        files[name] = next_text()
+    end
+    return files
+end
+
+--- Returns the first argument of `install-plugin`.
+local function source_of(plugin)
+    local files = plugin
+    if type(plugin) == "string" then
+        files = plugin:find "plugin%s*[{(]" and { ["plugin.lua"] = plugin } or read_folder(plugin)
+        if not files then return plugin end
+    end
+    local out = {}
+    for path, text in pairs(files) do
+        out[path] = utf8.len(text) and text or { base64 = core.codecs.crypto.base64(text) }
+    end
+    return json.encode(out)
+end
+
+--- Installs or upgrades a plugin, and fails the test if that is rejected. Use `change-plugin` for other changes.
+---@param plugin string|table The path of a folder, the name of a shipped plugin, the source of plugin.lua, or a table
+--- that maps paths to their contents. A relative path is looked up next to the spec first.
+---@param settings? table The values of the plugin's settings.
+---@return table response The response of `install-plugin`.
+function House:install(plugin, settings)
+    local line = { "usher:install-plugin", source_of(plugin), "--yes" }
+    for name, value in pairs(settings or {}) do
+        line[#line + 1] = "--set"
+        line[#line + 1] = name .. "=" .. (type(value) == "table" and json.encode(value) or tostring(value))
+    end
+    local response, rejection = self:run(line, { user = { name = "test" } })
+    if not response then
+        words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message))
+    end
+    return response
+end
+
+--- Returns a value that a plugin has stored with `tx:set`, or nil.
+---@param name string The plugin's name.
+---@param key string The key.
+---@return any value The value.
+function House:plugin_data(name, key)
+    local text = self.store:value(("\1plugin-data/%s/%s"):format(name, key))
+    return text and json.decode(text)
+end
+
+return House

@@ -1,0 +1,364 @@
+/* Implements `usher plugin check` and `usher plugin install`, which read a folder on this machine.
+ * The other verbs are passed to the cluster's `plugin` command (lua/commands/node/plugin.lua).
+ *
+ * An installation has these steps:
+ *   1 Read the files, and load them in a local VM.
+ *   2 Let the cluster check them and the settings, with a dry run.
+ *   3 Show what the plugin asks for, and prompt unless --yes was given.
+ *   4 Send `install-plugin --expect` with the revision that step 2 saw.
+ *
+ * If a step fails, it prints an error and nothing is installed. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/json.h"
+#include "base/json_find.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "console/client/client.h"
+#include "console/programs/venue/venue_programs.h"
+#include "console/terminal/render.h"
+#include "policy/engine/bundles/bundle_files.h"
+#include "policy/plugins/plugin_store.h"
+#include "policy/policy.h"
+
+#define INSTALL_COMMAND COMMAND_QUALIFIER "install-plugin"
+
+void plugin_usage(FILE *out)
+{
+    (void)fputs(
+        "usage: usher plugin check PLUGIN          load it locally and show what it asks for\n"
+        "       usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]\n"
+        "                                   [--author WHO] [--dry-run]\n"
+        "       usher plugin list | show NAME [--only FILE]\n"
+        "       usher plugin set NAME SETTING=VALUE... [--unset SETTING]\n"
+        "       usher plugin enable NAME | disable NAME\n"
+        "       usher plugin rollback NAME [REVISION]\n"
+        "       usher plugin remove NAME [--purge]\n"
+        "PLUGIN is a folder with plugin.lua, or the name of a plugin that is shipped with Usher.\n",
+        out);
+}
+
+static int report_error(const struct error *e)
+{
+    render_error(e, SPAN_EMPTY);
+    return e->code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
+}
+
+/* ---- Finding and reading a plugin ---- */
+
+static bool path_exists(const char *path)
+{
+    struct stat s;
+    return stat(path, &s) == 0;
+}
+
+/* Returns whether the argument selects a shipped plugin, as NAME or usher:NAME. */
+static bool is_shipped(const char *word)
+{
+    size_t n = strlen(COMMAND_QUALIFIER);
+    return strncmp(word, COMMAND_QUALIFIER, n) == 0 || plugin_shipped(span_of(word), NULL);
+}
+
+/* Appends a file's contents as JSON: a string if it is text, and {"base64": ...} otherwise. */
+static void put_contents(struct buf *out, struct span bytes)
+{
+    if (text_is_utf8(bytes) && memchr(bytes.data, 0, bytes.len) == NULL) {
+        json_put_string(out, bytes);
+        return;
+    }
+    buf_put_str(out, "{\"base64\":\"");
+    base64_put(out, bytes);
+    buf_put_str(out, "\"}");
+}
+
+/* Writes the first argument of `install-plugin` to `out`: the files of the folder `word` as JSON,
+ * or the name of a shipped plugin. */
+static int read_source(const char *word, struct buf *out, struct error *e)
+{
+    if (is_shipped(word) && path_exists(word)) {
+        error_set(e, ERR_BADARG, "%s is both a folder here and a plugin that is shipped with Usher",
+                  word);
+        error_hint(e, "write ./%s for the folder, or usher:%s for the shipped plugin", word, word);
+        return ERR_BADARG;
+    }
+    if (is_shipped(word)) {
+        buf_put_str(out, word);
+        return 0;
+    }
+    struct buf bundle = BUF_INIT;
+    struct reader r;
+    struct span path, bytes;
+    int rc = plugin_files_read(word, &bundle, e);
+    reader_init(&r, bundle.data, bundle.len);
+    buf_put_u8(out, '{');
+    while (rc == 0 && policy_bundle_next(&r, &path, &bytes) == 0) {
+        json_put_comma(out);
+        json_put_string(out, path);
+        buf_put_u8(out, ':');
+        put_contents(out, bytes);
+    }
+    buf_put_u8(out, '}');
+    buf_free(&bundle);
+    return rc == 0 && out->failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
+}
+
+/* ---- Checking it locally ---- */
+
+/* Evaluates a call in an empty store that allows plugins. */
+static int evaluate_in_empty_store(struct policy *p, const struct call *call,
+                                   struct policy_response *response, struct error *e)
+{
+    const char level[4] = { LEVEL_ORDERS_AND_PLUGINS, 0, 0, 0 };
+    const struct effect raise = { .kind = EFFECT_RECORD_SET,
+                                  .id = span_of(FEATURE_RECORD),
+                                  .text = span_make(level, sizeof level) };
+    const struct policy_user admin = { .access = ACCESS_ADMIN };
+    struct store *s = store_new();
+    if (s == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    store_group_begin(s, 0, 1);
+    store_tx_begin(s);
+    int rc = store_do(s, &raise, e);
+    if (rc == 0) {
+        policy_evaluate(p, s, call, &admin, 0, 1, response);
+        *e = response->error;
+        rc = response->code;
+    }
+    store_tx_undo(s);
+    store_group_cancel(s);
+    store_free(s);
+    return rc;
+}
+
+/* Loads a plugin as a node would, and fills `response` with what it asks for. */
+static int check_locally(const char *word, struct span source, struct policy_response *response,
+                         struct error *e)
+{
+    const struct policy_options o = { .seed = { 1, 2 } };
+    const struct span words[] = { span_of(INSTALL_COMMAND), source, span_of("--check") };
+    struct registry *r = registry_new();
+    struct policy *p = NULL;
+    struct call call = { 0 };
+    int rc = r == NULL ? error_set(e, ERR_NOMEM, "out of memory") : policy_new(&o, r, &p, e);
+    if (rc == 0) {
+        rc = call_parse(r, sizeof words / sizeof *words, words, &call, e);
+    }
+    if (rc == 0) {
+        rc = evaluate_in_empty_store(p, &call, response, e);
+    }
+    if (rc == ERR_BADARG && e->hint[0] == 0) {
+        error_hint(e, "in %s", word);
+    }
+    call_free(&call);
+    policy_free(p);
+    registry_free(r);
+    return rc;
+}
+
+/* Prints the strings of the list `member` under a heading, or nothing if it is empty. */
+static void print_list(FILE *out, struct span response, const char *member, const char *heading)
+{
+    struct span list = SPAN_EMPTY;
+    struct json_scan scan;
+    (void)json_find(response, member, &list);
+    json_scan_init(&scan, list);
+    bool is_list = json_next(&scan) == JSON_LIST;
+    for (; is_list && json_next(&scan) == JSON_STRING; heading = "") {
+        (void)fprintf(out, "%s  - ", heading);
+        for (size_t i = 0; i < scan.text.len; i++) { /* The plugin must not control the terminal. */
+            unsigned char c = (unsigned char)scan.text.data[i];
+            (void)fputc(c < ' ' || c == 0x7f ? '?' : c, out);
+        }
+        (void)fputc('\n', out);
+    }
+    json_scan_free(&scan);
+}
+
+/* Prints the plugin's name, its version and its permissions, given a response of
+ * `install-plugin`. */
+static void print_permissions(FILE *out, struct span response, const char *state)
+{
+    char name[ID_BYTES_MAX] = "", version[256] = "";
+    (void)json_find_string(response, "name", name, sizeof name);
+    (void)json_find_string(response, "version", version, sizeof version);
+    (void)fprintf(out, "%s %s %s\n", name, version, state);
+    print_list(out, response, "permissions", "It asks to:\n");
+    if (json_find_int(response, "before", 0) > 0) {
+        print_list(out, response, "adds", "Of these, the upgrade adds:\n");
+    }
+}
+
+/* Runs `usher plugin check`. Returns 0 if the plugin is valid, 1 if it is invalid, and 2 if there
+ * is no plugin to check. */
+static int check_program(const char *word)
+{
+    struct buf source = BUF_INIT;
+    struct policy_response response = { 0 };
+    struct error e;
+    int status = EXIT_DONE;
+    error_clear(&e);
+    if (read_source(word, &source, &e) != 0) {
+        status = report_error(&e);
+    } else if (check_locally(word, buf_span(&source), &response, &e) != 0) {
+        render_error(&e, SPAN_EMPTY);
+        status = EXIT_FAILED;
+    } else {
+        print_permissions(stdout, buf_span(&response.json), "is valid");
+    }
+    policy_response_free(&response);
+    buf_free(&source);
+    return status;
+}
+
+/* ---- Installing ---- */
+
+static int confirm_installation(struct error *e)
+{
+    char answer[16] = "";
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        error_set(e, ERR_DENIED, "nothing was installed, because it was not confirmed");
+        error_hint(e, "add --yes to grant what the plugin asks for");
+        return ERR_DENIED;
+    }
+    (void)fputs("Install it? [y/N] ", stderr);
+    (void)fflush(stderr);
+    bool yes =
+        fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
+    return yes ? 0 : error_set(e, ERR_DENIED, "nothing was installed");
+}
+
+/* Runs steps 2 to 4 with the user's arguments, and leaves the response in `json`. */
+static int send_installation(struct client *c, struct span source, int argc, char **argv,
+                             struct buf *json, struct error *e)
+{
+    struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words), ignored;
+    bool yes = is_option_given(argc, argv, "--yes"), dry = is_option_given(argc, argv, "--dry-run");
+    char revision[24];
+    size_t n = 0;
+    words[n++] = span_of(INSTALL_COMMAND);
+    words[n++] = source;
+    for (int i = 0; i < argc; i++) {
+        if (strcmp(argv[i], "--yes") != 0 && strcmp(argv[i], "--dry-run") != 0) {
+            words[n++] = span_of(argv[i]);
+        }
+    }
+    if (!is_option_given(argc, argv, "--author")) {
+        words[n++] = span_of("--author");
+        words[n++] = span_of(author_name());
+    }
+    words[n] = span_of("--dry-run");
+    int rc = client_call(c, n + 1, words, json, e);
+    int64_t before = rc == 0 ? json_find_int(buf_span(json), "before", 0) : 0;
+    if (rc == 0 && !json_find(buf_span(json), "already", &ignored)) {
+        print_permissions(stderr, buf_span(json),
+                          before > 0 ? "replaces the installed revision" : "is a new plugin");
+        rc = yes || dry ? 0 : confirm_installation(e);
+    }
+    if (rc == 0 && !dry) {
+        words[n++] = span_of("--yes");
+        if (!is_option_given(argc, argv, "--expect")) {
+            (void)snprintf(revision, sizeof revision, "%lld", (long long)before);
+            words[n++] = span_of("--expect");
+            words[n++] = span_of(revision);
+        }
+        buf_clear(json);
+        rc = client_call(c, n, words, json, e);
+    }
+    mem_free(words);
+    return rc;
+}
+
+static int install_program(struct client *c, const char *format, int argc, char **argv)
+{
+    struct buf source = BUF_INIT, json = BUF_INIT;
+    struct policy_response checked = { 0 };
+    struct render *render = NULL;
+    struct error e;
+    error_clear(&e);
+    int rc = render_new(format, stdout, &render, &e);
+    if (rc == 0) {
+        rc = read_source(argv[0], &source, &e);
+    }
+    if (rc == 0 && !is_shipped(argv[0])) { /* The leader installs its own copy of a shipped one. */
+        rc = check_locally(argv[0], buf_span(&source), &checked, &e);
+    }
+    if (rc == 0) {
+        rc = send_installation(c, buf_span(&source), argc - 1, argv + 1, &json, &e);
+    }
+    if (rc == 0) {
+        render_print(render, buf_span(&json), SPAN_EMPTY);
+    } else if (e.reason == REASON_UNKNOWN_COMMAND) {
+        error_set(&e, ERR_CONFLICT, "this node's version of Usher has no plugins");
+        error_hint(&e, "upgrade every node first");
+    }
+    if (render != NULL) {
+        render_free(render);
+    }
+    policy_response_free(&checked);
+    buf_free(&source);
+    buf_free(&json);
+    return rc == 0 ? EXIT_DONE : report_error(&e);
+}
+
+/* Returns whether the cluster's policy or a script defines its own command `plugin`. Only built-in
+ * commands have the member `since`. */
+static bool cluster_has_own_command(struct client *c)
+{
+    struct buf json = BUF_INIT;
+    struct span command, name;
+    struct json_scan list;
+    struct error ignored;
+    bool own = false, known = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
+    json_scan_init(&list, buf_span(&json));
+    known = known && json_next(&list) == JSON_LIST;
+    while (known && json_next_element(&list, &command)) {
+        if (json_find(command, "name", &name) && span_is(name, "\"plugin\"")) {
+            own = !json_find(command, "since", &name);
+        }
+    }
+    json_scan_free(&list);
+    buf_free(&json);
+    return own;
+}
+
+bool plugin_is_local(int argc, char **argv)
+{
+    return argc == 2 && strcmp(argv[0], "check") == 0 &&
+           (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
+}
+
+int plugin_main(const struct console_options *o, int argc, char **argv)
+{
+    if (o == NULL) {
+        return check_program(argv[1]);
+    }
+    if (argc > 1 && strcmp(argv[0], "install") == 0 && argv[1][0] != '{' && argv[1][0] != '-') {
+        const struct client_options co = { .addresses = o->addresses,
+                                           .user = o->user,
+                                           .password = o->password };
+        struct client *c = NULL;
+        struct error e;
+        error_clear(&e);
+        if (client_open(&co, &c, &e) != 0) {
+            return report_error(&e);
+        }
+        bool builtin = !cluster_has_own_command(c);
+        int status = builtin ? install_program(c, o->format, argc - 1, argv + 1) : EXIT_DONE;
+        client_close(c);
+        if (builtin) {
+            return status;
+        }
+    }
+    char **words = mem_must_alloc(((size_t)argc + 2) * sizeof *words);
+    words[0] = (char *)(uintptr_t) "plugin";
+    memcpy(words + 1, argv, (size_t)argc * sizeof *words);
+    words[argc + 1] = NULL;
+    int status = oneshot_main(o, argc + 1, words);
+    mem_free(words);
+    return status;
+}

@@ -1,0 +1,315 @@
+/* Loads the installed plugins into the policy VM, with lua/engine/plugin_runner.lua.
+ *
+ * Each plugin loads in a separate run, so that one that fails, loops or fills the memory does not
+ * affect the others. All of a plugin's functions are called through a guard, which passes the
+ * plugin's own `tx` in place of the policy's and attributes errors to the plugin. */
+#include <lauxlib.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "command/command_lua.h"
+#include "policy/engine/loading/load.h"
+#include "policy/objects/object.h"
+#include "policy/plugins/plugin_store.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/chunks.h"
+
+/* ---- Calling a plugin's functions ------------------------------------------------------------ */
+
+/* Raises the error on top of the stack again, marked as coming from the plugin of the running
+ * guard. Never returns. */
+static int raise_from_plugin(lua_State *L, int status)
+{
+    struct policy *p = vm_of(L);
+    const struct object *tx = lua_touserdata(L, lua_upvalueindex(2));
+    if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
+        /* This is a rejection. If no rule made it, it still shows where it came from. */
+        lua_pushliteral(L, "rule");
+        if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(4)) &&
+            !sandbox_is_locked(L, -2)) {
+            lua_pushliteral(L, "rule");
+            lua_pushfstring(L, "%s/%s", tx->id, lua_tostring(L, lua_upvalueindex(3)));
+            lua_rawset(L, -4);
+        }
+        lua_pop(L, 1);
+        return lua_error(L);
+    }
+    bool innermost = p->plugins.failed[0] == 0;
+    if (innermost) {
+        memcpy(p->plugins.failed, tx->id, (size_t)tx->id_len + 1);
+    }
+    /* After these two errors no Lua value can be built, so engine_run() adds the name. */
+    if (status == LUA_ERRMEM || p->sb.over) {
+        p->plugins.exhausted = true;
+        return lua_error(L);
+    }
+    const char *message = sandbox_tostring(L, -1, NULL);
+    lua_pushfstring(L, "plugin %s: %s: %s", tx->id, lua_tostring(L, lua_upvalueindex(3)), message);
+    return lua_error(L);
+}
+
+/* Calls a plugin's function. The upvalues are the function, the plugin's `tx`, a description such
+ * as "hook booked", and whether the function is a hook. */
+static int call_guarded(lua_State *L)
+{
+    int args = lua_gettop(L);
+    for (int i = 1; i <= args; i++) {
+        if (object_test(L, i, OBJECT_TX) != NULL) {
+            lua_copy(L, lua_upvalueindex(2), i);
+        }
+    }
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_insert(L, 1);
+    int status = lua_pcall(L, args, LUA_MULTRET, 0);
+    return status == LUA_OK ? lua_gettop(L) : raise_from_plugin(L, status);
+}
+
+/* ---- The functions of engine/plugin_runner.lua's `native` ------------------------------------ */
+
+/* guard(f, tx, description[, is_hook]) returns a function that calls f as the owner of `tx`. */
+static int native_guard(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TFUNCTION);
+    luaL_argexpected(L, object_test(L, 2, OBJECT_TX) != NULL, 2, "tx");
+    (void)luaL_checkstring(L, 3);
+    lua_settop(L, 4);
+    lua_pushcclosure(L, call_guarded, 4);
+    return 1;
+}
+
+static int reject_tx_write(lua_State *L) { return luaL_error(L, "a tx is read-only"); }
+
+/* new_tx(name, members) returns a `tx` that belongs to a plugin and has only these members. */
+static int native_new_tx(lua_State *L)
+{
+    size_t len;
+    const char *name = luaL_checklstring(L, 1, &len);
+    luaL_argcheck(L, len > 0 && len <= PLUGIN_NAME_BYTES_MAX, 1, "a plugin's name expected");
+    struct object *tx = lua_newuserdatauv(L, sizeof *tx + len + 1, 0);
+    *tx = (struct object){ .kind = OBJECT_TX, .id_len = (uint8_t)len };
+    memcpy(tx->id, name, len + 1);
+    lua_createtable(L, 0, 4);
+    lua_pushvalue(L, 2);
+    lua_setfield(L, -2, "__index");
+    lua_pushcfunction(L, reject_tx_write);
+    lua_setfield(L, -2, "__newindex");
+    lua_pushliteral(L, "tx");
+    lua_setfield(L, -2, "__name");
+    lua_pushboolean(L, 0);
+    lua_setfield(L, -2, "__metatable");
+    lua_setmetatable(L, -2);
+    return 1;
+}
+
+/* method(name) returns the method of the policy's `tx`, or nil. */
+static int native_method(lua_State *L)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    (void)luaL_getmetafield(L, -1, "__index");
+    lua_pushvalue(L, 1);
+    lua_rawget(L, -2);
+    return 1;
+}
+
+/* new_require() returns a `require` with its own instances of the built-in modules. */
+static int native_new_require(lua_State *L)
+{
+    modules_push_require(L);
+    return 1;
+}
+
+/* Returns whether a plugin may not define a command with this name. It could not hide a built-in
+ * command that is older than plugins, and must not hide those that manage policies and plugins. */
+static bool is_reserved_command(const struct registry *registry, const char *name)
+{
+    const struct command_def *def = registry_find(registry, span_of(name));
+    return def != NULL && def->since != NULL &&
+           (strcmp(def->since, "0.1.0") == 0 || strcmp(def->since, "0.2.0") == 0 ||
+            strcmp(def->group, "policy") == 0);
+}
+
+/* check_command(definition, kind[, installing]) raises an error if the command is invalid. */
+static int native_check_command(lua_State *L)
+{
+    static const char *const kinds[] = { "transaction", "node", NULL };
+    int kind = luaL_checkoption(L, 2, NULL, kinds) == 0 ? COMMAND_TRANSACTION : COMMAND_NODE;
+    struct command_def *def = NULL;
+    struct error e;
+    error_clear(&e);
+    if (command_def_from_lua(L, 1, kind, &def, &e) == 0 && lua_toboolean(L, 3)) {
+        if (is_reserved_command(engine_of(vm_of(L))->registry, def->name)) {
+            (void)error_set(&e, ERR_BADARG,
+                            "command '%s': a built-in command has this name; choose another",
+                            def->name);
+        } else if (strcmp(def->group, "policy") == 0) {
+            (void)error_set(&e, ERR_BADARG,
+                            "command '%s': the group `policy` is reserved for built-in commands",
+                            def->name);
+        }
+    }
+    command_def_free(def);
+    if (e.code != 0) {
+        lua_pushstring(L, e.message);
+        return lua_error(L);
+    }
+    return 0;
+}
+
+void plugins_open(lua_State *L)
+{
+    static const luaL_Reg functions[] = {
+        { "guard", native_guard },
+        { "new_tx", native_new_tx },
+        { "method", native_method },
+        { "new_require", native_new_require },
+        { "check_command", native_check_command },
+        { "where", builtins_where },
+        { NULL, NULL },
+    };
+    modules_require(L, "engine.plugin_runner");
+    luaL_newlib(L, functions);
+    chunks_open(L);
+    lua_setfield(L, -2, "chunks");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_setfield(L, -2, "tx");
+    lua_setfield(L, -2, "native");
+    lua_pop(L, 1);
+}
+
+void plugins_push_function(lua_State *L, const char *name)
+{
+    modules_require(L, "engine.plugin_runner");
+    lua_getfield(L, -1, name);
+    lua_remove(L, -2);
+}
+
+/* ---- Loading --------------------------------------------------------------------------------- */
+
+/* The state of one plugins_load(). It lives on the C stack, and the engine points to it. */
+struct plugins_loading {
+    const struct store *store;
+    lua_Integer count;   /* The number of enabled plugins. */
+    lua_Integer current; /* The plugin that is being loaded, counted from 1. */
+    struct error error;  /* Why it failed to load. */
+};
+
+static struct plugins_loading *loading_of(lua_State *L)
+{
+    return engine_of(vm_of(L))->plugins_loading;
+}
+
+static int begin_loading(lua_State *L)
+{
+    plugins_push_function(L, "begin");
+    plugins_push(L, loading_of(L)->store, true);
+    lua_call(L, 1, 1);
+    loading_of(L)->count = lua_tointeger(L, -1);
+    return 0;
+}
+
+static int load_current(lua_State *L)
+{
+    const struct sandbox *sb = sandbox_of(L);
+    size_t limit = (sb->memory_max - POLICY_LOADED_BYTES_MAX) / 2;
+    plugins_push_function(L, "load");
+    lua_pushinteger(L, loading_of(L)->current);
+    lua_call(L, 1, 0);
+    /* Requests need the other half, and `plugin disable` is one of them. */
+    if (sb->memory_bytes > limit) {
+        (void)lua_gc(L, LUA_GCCOLLECT);
+    }
+    if (sb->memory_bytes > limit) {
+        return luaL_error(L, "the policy and the plugins together use more than %d MiB",
+                          (int)(limit >> 20));
+    }
+    return 0;
+}
+
+static int replace_current(lua_State *L)
+{
+    struct loaded_plugins *plugins = &vm_of(L)->plugins;
+    plugins_push_function(L, "replace_broken");
+    lua_pushinteger(L, loading_of(L)->current);
+    lua_pushstring(L, loading_of(L)->error.message);
+    lua_call(L, 2, 1);
+    if (plugins->broken[0] == 0) {
+        (void)snprintf(plugins->broken, sizeof plugins->broken, "%s", lua_tostring(L, -1));
+        plugins->load_error = loading_of(L)->error;
+    }
+    return 0;
+}
+
+/* Copies the hooks, rules and commands of the loaded plugins into the VM. */
+static int finish_loading(lua_State *L)
+{
+    struct loaded_plugins *plugins = &vm_of(L)->plugins;
+    plugins_push_function(L, "finish");
+    lua_call(L, 0, 3);
+    for (int h = 0; h < HOOKS; h++) {
+        if (lua_getfield(L, 1, hook_names[h]) == LUA_TTABLE) {
+            size_t count = lua_rawlen(L, -1);
+            plugins->hooks[h] = luaL_ref(L, LUA_REGISTRYINDEX);
+            plugins->hooks_count[h] = count;
+        }
+        lua_settop(L, 3);
+    }
+    load_rule_flags(L, 2, &plugins->rules);
+    plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX);
+    return 0;
+}
+
+/* Forgets the loaded plugins. */
+static void unload(struct policy *p)
+{
+    struct loaded_plugins *plugins = &p->plugins;
+    for (int h = 0; h < HOOKS; h++) {
+        if (plugins->hooks_count[h] > 0) {
+            luaL_unref(p->sb.L, LUA_REGISTRYINDEX, plugins->hooks[h]);
+        }
+    }
+    luaL_unref(p->sb.L, LUA_REGISTRYINDEX, plugins->commands);
+    *plugins = (struct loaded_plugins){ .commands = LUA_NOREF };
+}
+
+int plugins_load(struct policy *p, const struct store *s, struct error *e)
+{
+    struct policy_engine *engine = engine_of(p);
+    struct plugins_loading l = { .store = s };
+    engine->plugins_loading = &l;
+    unload(p);
+    int rc = engine_run(p, begin_loading, UINT64_MAX / 2, e);
+    for (l.current = 1; rc == 0 && l.current <= l.count; l.current++) {
+        if (engine_run(p, load_current, engine->budget, &l.error) != 0) {
+            rc = engine_run(p, replace_current, engine->budget, e);
+        }
+    }
+    if (rc == 0) {
+        rc = engine_run(p, finish_loading, engine->budget, e);
+    }
+    engine->plugins_loading = NULL;
+    return rc;
+}
+
+void plugins_load_defs(lua_State *L, struct load_defs *out)
+{
+    int commands = vm_of(L)->plugins.commands;
+    size_t first = out->count;
+    if (commands == LUA_NOREF) {
+        return;
+    }
+    load_defs(L, commands, out);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, commands);
+    for (size_t i = first; i < out->count; i++) {
+        lua_getfield(L, -1, out->def[i]->name);
+        lua_getfield(L, -1, "run");
+        (void)lua_getupvalue(L, -1, 2); /* The guard's `tx`. */
+        const struct object *tx = lua_touserdata(L, -1);
+        out->def[i]->plugin = mem_strndup(tx->id, tx->id_len);
+        if (out->def[i]->plugin == NULL) {
+            luaL_error(L, "out of memory while loading the plugins");
+        }
+        lua_pop(L, 3);
+    }
+    lua_pop(L, 1);
+}

@@ -1,0 +1,74 @@
+/* Lets built-in Lua code compile source text with an environment of its choice. */
+#include "sandbox/chunks.h"
+
+#include "sandbox/sandbox.h"
+
+static int chunks_compile(lua_State *L)
+{
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len), *name = luaL_checkstring(L, 2);
+    luaL_checktype(L, 3, LUA_TTABLE);
+    struct error e;
+    error_clear(&e);
+    if (sandbox_compile(L, span_make(text, len), name, &e) != 0) {
+        lua_pushstring(L, e.message);
+        return lua_error(L);
+    }
+    lua_pushvalue(L, 3);
+    (void)lua_setupvalue(L, -2, 1); /* A main chunk always has the one upvalue _ENV. */
+    return 1;
+}
+
+static int chunks_lock(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 1);
+    sandbox_lock(L);
+    return 1;
+}
+
+static int chunks_globals(lua_State *L)
+{
+    lua_settop(L, 0);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
+    lua_newtable(L);
+    for (lua_pushnil(L); lua_next(L, 1) != 0;) {
+        lua_pushvalue(L, -2);
+        lua_insert(L, -2);
+        lua_rawset(L, 2);
+    }
+    return 1;
+}
+
+/* Calls upvalue 1, and returns or raises its result as described for raising() in chunks.h. */
+static int call_and_raise(lua_State *L)
+{
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_insert(L, 1);
+    lua_call(L, lua_gettop(L) - 1, 3);
+    bool ok = lua_toboolean(L, 1), located = lua_toboolean(L, 3);
+    lua_settop(L, 2);
+    if (!ok && located) {
+        luaL_where(L, 1);
+        lua_insert(L, 2);
+        lua_concat(L, 2);
+    }
+    return ok ? 1 : lua_error(L);
+}
+
+static int chunks_raising(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TFUNCTION);
+    lua_settop(L, 1);
+    lua_pushcclosure(L, call_and_raise, 1);
+    return 1;
+}
+
+void chunks_open(lua_State *L)
+{
+    static const luaL_Reg functions[] = {
+        { "compile", chunks_compile }, { "lock", chunks_lock }, { "globals", chunks_globals },
+        { "raising", chunks_raising }, { NULL, NULL },
+    };
+    luaL_newlib(L, functions);
+}

@@ -1,0 +1,18 @@
+/* The functions with which lua/engine/bundle.lua loads the files of a policy or a plugin. Only
+ * built-in code may receive them.
+ *
+ *   compile(text, name, env) -> function    compiles source text, or raises the syntax error
+ *   lock(t) -> table                        returns a read-only view of t
+ *   globals() -> table                      returns a copy of the sandbox's globals
+ *   raising(f) -> function                  wraps f, which returns ok, value[, add_location]. The
+ *                                           wrapper returns or raises the value. Because it is C,
+ *                                           errors point to its caller, even after a tail call. */
+#ifndef USHER_SANDBOX_CHUNKS_H
+#define USHER_SANDBOX_CHUNKS_H
+
+#include <lua.h>
+
+/* Pushes a table with these functions. `L` must be sandboxed. [-0, +1] MAY_RAISE */
+void chunks_open(lua_State *L);
+
+#endif
