@@ -267,9 +267,8 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
---- Gives up all uses of an order that has ended.
----@param order Order
-function M.end_uses(tx, order)
+-- Gives up all uses of an order that has ended.
+local function end_uses(tx, order)
     local uses = tx:get(USES .. order.id)
     if not uses then return end
     for _, use in ipairs(uses) do
@@ -332,7 +331,7 @@ end
 
 -- Updates the uses after places were released or cancelled, or after a hold has expired.
 local function shrink(tx, order, _, remaining)
-    if not is_live(order) then M.end_uses(tx, order) end
+    if not is_live(order) then end_uses(tx, order) end
     if remaining then save(tx, remaining, uses_of(tx, remaining)) end
 end
 
@@ -363,7 +362,7 @@ end
 
 local HOOKS = {
     take = function(tx, order)
-        M.end_uses(tx, order) -- A late confirmation is a new sale under an old ID.
+        end_uses(tx, order) -- A late confirmation is a new sale under an old ID.
         update(tx, order)
     end,
     confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
@@ -402,6 +401,7 @@ function M.install(validated, specs)
         if not code or declared[name] then return ("%s: %s"):format(text, problem or "it is declared twice") end
         declared[name] = code
     end
+    validated.end_code_uses = end_uses -- For src/policy/engine/expire.c.
     for _, set in pairs(validated.rulesets) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do
         set.codes, set.rules = declared, prepended(RULE, set.rules)

@@ -314,7 +314,7 @@ end
 
 local SETTINGS = { types = true, hold_ttl = true, hold_max = true, wait_ttl = true, late_confirm = true, best = true,
     rules = true, price = true, charges = true, hooks = true, settings = true }
-local POLICY = { name = true, rulesets = true, commands = true }
+local POLICY = { name = true, rulesets = true, commands = true, codes = true }
 for key in pairs(SETTINGS) do POLICY[key] = true end
 
 -- Validates and converts a list of charges. A function is returned unchanged, and its result is validated at each call.
@@ -376,6 +376,10 @@ function M.policy(spec)
         end
         check_keys("ruleset " .. name, set, SETTINGS, 2)
         out.rulesets[name] = settings(set, base, "ruleset " .. name, 2)
+    end
+    if spec.codes ~= nil then
+        local problem = require("engine.code_uses").install(out, spec.codes)
+        if problem then error("policy: codes: " .. problem, 2) end
     end
     return out
 end

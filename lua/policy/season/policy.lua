@@ -1,5 +1,9 @@
 -- Season tickets. The command `renewals 2026 2027 --until 2027-06-01` holds last season's seats for their previous
 -- owners. Seats that are not confirmed by the deadline automatically go to the waiting list.
+--
+-- Passes are for customers who want no fixed seat. `season-pass ANN-2027 --matches 10` creates one, and `book 7 ann A1
+-- --code ANN-2027` then books a free seat at one of those matches. A cancelled booking returns its match to the pass.
+local codes = require "usher.codes"
 local rules = require "usher.rules"
 
 local function seats_of(order, old, new)
@@ -32,7 +36,17 @@ return policy {
     name = "season",
     rules = { rules.max_per_customer(8) },
     price = rules.price_zones { default = { 45000, junior = 20000 } },
+    codes = {}, -- Accept the codes that commands store.
     commands = { command {
+        name = "season-pass", group = "orders", access = "operator",
+        summary = "Create a pass for one seat at each of several matches",
+        example = "season-pass ANN-2027 --matches 10",
+        args = { { "code", "string" } },
+        options = { { "matches", "int", default = "17" } },
+        run = function(tx, req)
+            return codes.set(tx, req.code, { kind = "pass", uses = req.matches, per_event = 1, text = "Season pass" })
+        end,
+    }, command {
         name = "renewals", group = "orders", access = "operator",
         summary = "Hold last season's seats for their previous owners",
         example = "renewals 2026 2027 --until 2027-06-01",

@@ -29,3 +29,16 @@ describe("season tickets", function()
         assert.same({ "ann", "cid" }, { customer_of "A1", customer_of "A3" })
     end)
 end)
+
+describe("a season pass", function()
+    it("gives one free seat at each match, up to its number of matches", function()
+        local house = test.house { policy = "policy.lua", rows = { "A: ......" }, events = { "1", "2", "3" } }
+        house:grants "season-pass ANN-2027 --matches 2"
+        local first = house:grants("book 1 ann A1 --code ann-2027", { price = 0 })
+        house:refuses("book 1 ann A2 --code ANN-2027", "codes")
+        house:grants("book 2 ann A1 --code ANN-2027", { price = 0 })
+        house:refuses("book 3 ann A1 --code ANN-2027", "codes")
+        house:grants("cancel " .. first.order)
+        house:grants("book 3 ann A1 --code ANN-2027", { price = 0 })
+    end)
+end)

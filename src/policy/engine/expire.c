@@ -23,6 +23,22 @@ static int run_expire_hook(lua_State *L)
 
 static int expire_entry(lua_State *L) { return engine_catch_errors(L, run_expire_hook); }
 
+/* Frees the codes of the order that is being expired, if the policy counts their uses
+ * (lua/engine/code_uses.lua). This is a separate step, so that a failing hook cannot undo it. */
+static int free_codes(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].ref);
+    if (lua_getfield(L, -1, "end_code_uses") == LUA_TFUNCTION) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        object_push_order(L, expiring_id(p));
+        lua_call(L, 2, 0);
+    }
+    return 0;
+}
+
+static int free_codes_entry(lua_State *L) { return engine_catch_errors(L, free_codes); }
+
 static bool has_expire_hook(const struct policy *p)
 {
     for (size_t i = 0; i < p->active.sets_count; i++) {
@@ -43,6 +59,9 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
     const struct order *o = store_order(s, expiring_id(p));
     if (o != NULL) {
         freed_record_order(p, o);
+    }
+    if (has_hook) {
+        engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
     for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
         engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);

@@ -3,6 +3,7 @@
 #include "policy/rules/rules.h"
 
 #include <lauxlib.h>
+#include <string.h>
 
 /* Maximum number of rulesets whose hook runs for one order. An order may span more events than
  * this, but they rarely have that many different rulesets. */
@@ -35,6 +36,34 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     } else {
         lua_newtable(L);
     }
+}
+
+void hooks_skip_split(struct policy *p, struct span from, struct span to)
+{
+    struct unhooked_split *split = &p->unhooked_split;
+    split->epoch = p->epoch;
+    split->from_len = from.len;
+    split->to_len = to.len;
+    memcpy(split->from, from.data, from.len);
+    memcpy(split->to, to.data, to.len);
+}
+
+/* Pushes the order that remains after a release or a cancellation, and returns its stack index.
+ * Returns 0 if no places remain. [-0, +1 or 0] */
+static int push_remaining_order(lua_State *L, int order)
+{
+    const struct policy *p = vm_of(L);
+    const struct unhooked_split *split = &p->unhooked_split;
+    const struct order *o = object_order(L, order);
+    if (!order_live(o) && split->epoch == p->epoch &&
+        span_eq(order_id(o), span_make(split->to, split->to_len))) {
+        o = store_order(p->store, span_make(split->from, split->from_len));
+    }
+    if (o == NULL || !order_live(o)) {
+        return 0;
+    }
+    object_push_order(L, order_id(o));
+    return lua_gettop(L);
 }
 
 /* Pops a hook's function and calls it. `removed` and `other` are stack indices, or 0. [-1, +0] */
@@ -117,9 +146,12 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     }
     int top = lua_gettop(L), list = 0;
     luaL_checkstack(L, 10, NULL);
+    if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
+        other = push_remaining_order(L, order);
+    }
     if (hook != HOOK_BOOKED) {
         push_removed_places(L, order, removed);
-        list = top + 1;
+        list = lua_gettop(L);
     }
     /* Each participant but the last gets a copy of the list, because it may change it. */
     for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {

@@ -94,7 +94,8 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
  *
  * `removed` lists the places that the order lost. NULL means none, or all of them if the order has
  * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
- * customer of a transferred order), or 0. [-0, +0] */
+ * customer of a transferred order), or 0. The extra argument of the release and cancel hooks is the
+ * order that remains, which this function determines. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Like hooks_run(), but for one participant: `turn` is 0 for the policy, and counts the plugins
  * that have the hook from 1. [-0, +0] */
@@ -102,6 +103,9 @@ void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
 /* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
  * and pushes nothing if there is none. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
+/* Records that `to` was split off `from` without the split hook. If the same call then ends `to`,
+ * its hook receives `from` as the order that remains. Does not raise. */
+void hooks_skip_split(struct policy *p, struct span from, struct span to);
 /* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
  * method's own. If an error is raised, all of these effects are undone, even if the script catches
  * it. */

@@ -282,6 +282,8 @@ static int do_split(lua_State *L)
         (void)push_order(L, id);
         hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
+    } else {
+        hooks_skip_split(vm_of(L), id, f.id2);
     }
     money_refund_surplus(L, id, false);
     return 1;
