@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "sim_jobs.h"
 
 #define RESULTS_CAP 20000
 
@@ -268,6 +269,7 @@ static void do_effect(struct oracle *o, const struct effect *f)
     case EFFECT_FINISH:
     case EFFECT_RESEAT:
     case EFFECT_GIVE: do_order(o, f); break;
+    case EFFECT_JOB: sim_jobs_effect(o->w->jobs, f); break;
     case EFFECT_RECORD_SET:
         if (span_is(f->id, FEATURE_RECORD) && f->text.len >= 4) {
             o->level = (uint8_t)f->text.data[0];

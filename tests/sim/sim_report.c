@@ -67,6 +67,8 @@ void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table)
     printf("%" PRIu64 " entries replayed, %" PRIu64 " commits on nodes; %" PRIu64
            " seat histories searched, %" PRIu64 " undecided\n",
            c->entries, t->commits, c->seats_searched, c->seats_undecided);
+    printf("%" PRIu64 " jobs, %" PRIu64 " attempts, %" PRIu64 " of them after a success\n",
+           t->jobs.added, t->jobs.attempts, t->jobs.repeats);
     printf("healed %" PRIu64 " times, serving after %.1f s on average and %.1f s at most\n",
            t->heals, t->heals > 0 ? (double)t->heal_ms_sum / 1e3 / (double)t->heals : 0.0,
            (double)t->heal_ms_max / 1e3);

@@ -3,8 +3,8 @@
  * 1. The nodes bootstrap a cluster, and clients send requests for several hundred steps, all under
  *    faults.
  * 2. For half of the seeds, only a majority is repaired, and it must serve new requests.
- * 3. All nodes are repaired. Every request must get an outcome, and all nodes must reach the same
- *    state.
+ * 3. All nodes are repaired. Every request must get an outcome, every job must succeed, and all
+ *    nodes must reach the same state.
  * 4. Some seeds run drills, after which step 3 is repeated.
  * 5. The history is checked.
  *
@@ -120,6 +120,10 @@ static bool heal_and_settle(struct run *r)
         sim_run(r->w.sim, 50);
     }
     sim_run(r->w.sim, 5000); /* Let the short holds expire. */
+    if (!sim_run_until(r->w.sim, bound_ms(r, FINISH_MS_MAX), sim_jobs_done, r->w.jobs)) {
+        world_violation(&r->w, "jobs are still waiting minutes after all faults were repaired");
+        return false;
+    }
     if (!sim_run_until(r->w.sim, bound_ms(r, AGREE_MS_MAX), world_settled, &r->w)) {
         world_violation(&r->w, "the nodes do not reach the same state");
         return false;
@@ -185,6 +189,7 @@ static void collect(struct run *r)
     t.simulated_ms = t.ms_by_nodes[r->w.founders] = sim_now(r->w.sim);
     t.commits = r->w.commits;
     t.clients = clients_numbers(r->clients);
+    t.jobs = sim_jobs_numbers(r->w.jobs);
     for (unsigned i = 0; i < SIM_COUNTS; i++) {
         t.counts[i] = sim_counted(r->w.sim, (enum sim_count)i);
     }

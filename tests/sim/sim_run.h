@@ -4,6 +4,7 @@
 
 #include "sim_clients.h"
 #include "sim_faults.h"
+#include "sim_jobs.h"
 
 struct run_options {
     unsigned nodes; /* If this is 0, the seed chooses the number of nodes. */
@@ -21,6 +22,7 @@ struct totals {
     uint64_t ms_by_nodes[WORLD_NODES_MAX + 1];
     uint64_t simulated_ms, quiet_ms, commits, heals, heal_ms_sum, heal_ms_max;
     struct clients_numbers clients;
+    struct sim_jobs_numbers jobs;
     uint64_t counts[SIM_COUNTS];
     uint64_t passed[SIM_POINTS], crashed[SIM_POINTS];
     uint64_t cpu_us;

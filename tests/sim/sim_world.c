@@ -8,7 +8,9 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "script/jobs/job_runner.h"
 #include "sim_frames.h"
+#include "sim_jobs.h"
 #include "sim_oracle.h"
 
 /* Further violations of the same seed are counted but not printed. */
@@ -66,11 +68,23 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
         return;
     }
     n->w->commits++;
+    if (n->job_runner != NULL) {
+        job_runner_committed(n->job_runner);
+    }
     /* The digest is comparable only if the store has no later speculative batches. */
     struct store *s = cluster_store(n->cluster);
     unsigned ahead = entry.len > 0 ? 1 : 0;
     uint64_t digest = store_groups_in_flight(s) == ahead ? store_digest(s) : 0;
     oracle_committed(n->w->oracle, n->address, index, term, entry, digest);
+}
+
+static void on_role(void *arg, int role, const char *leader, uint64_t term)
+{
+    struct sim_node *n = arg;
+    (void)leader, (void)term;
+    if (n->job_runner != NULL) {
+        job_runner_role(n->job_runner, role);
+    }
 }
 
 static void on_restored(void *arg, struct store *store)
@@ -97,10 +111,15 @@ static void on_accept(void *arg, struct env_stream *stream)
     }
 }
 
+/* tx:attempt keeps a booking from failing while the feature level is too low for jobs. */
 static const char policy_text[] =
     "local rules = require 'usher.rules'\n"
     "return policy { name = 'simulator', hold_ttl = '10m', hold_max = '2h',\n"
-    "    rules = { rules.max_per_customer(6) } }\n";
+    "    rules = { rules.max_per_customer(6) },\n"
+    "    hooks = { take = function(tx, order)\n"
+    "        local options = { delay = tx:random(0, 1) * tx:random(2000) }\n"
+    "        tx:attempt(tx.enqueue, tx, 'notify', order.id, options)\n"
+    "    end } }\n";
 
 void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned spares,
                 bool verbose)
@@ -109,6 +128,7 @@ void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned 
                                                         "f:1", "g:1", "h:1", "i:1" };
     memset(w, 0, sizeof *w);
     w->sim = sim_new(seed);
+    w->jobs = sim_jobs_new(w);
     w->seed = seed;
     w->founders = founders;
     w->count = founders + spares;
@@ -177,9 +197,9 @@ void world_start(struct sim_node *n)
     };
     rv = service_new(&so, &n->service, &e);
     ASSERT(rv == 0);
-    n->events = (struct service_events){ .committed = on_committed,
-                                         .restored = on_restored,
-                                         .fatal = on_fatal };
+    n->events = (struct service_events){
+        .role = on_role, .committed = on_committed, .restored = on_restored, .fatal = on_fatal
+    };
     service_listen(n->service, &n->events, n);
     if (start_cluster(n, &e) != 0) {
         /* A disk fault or a crash point may interrupt the startup. */
@@ -193,6 +213,7 @@ void world_start(struct sim_node *n)
         return;
     }
     service_attach(n->service, n->cluster);
+    sim_jobs_start(n);
     n->running = true;
     sim_listen(n->env, on_accept, n);
 }
@@ -225,6 +246,8 @@ void world_crash(struct sim_node *n, enum sim_crash how)
     world_resume(n);
     sim_crash(n->env, how);
     n->running = false;
+    job_runner_free(n->job_runner);
+    n->job_runner = NULL;
     cluster_stop(n->cluster, on_stopped, n);
     if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
         world_violation(n->w, "the crashed node %s does not shut down", n->address);
@@ -250,6 +273,7 @@ void world_free(struct sim_world *w)
     for (unsigned i = 0; i < w->count; i++) {
         world_crash(&w->nodes[i], SIM_KILL);
     }
+    sim_jobs_free(w->jobs);
     frames_free();
     sim_free(w->sim);
     buf_free(&w->policy);

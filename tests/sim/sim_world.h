@@ -10,6 +10,8 @@
 
 struct sim_world;
 struct oracle;
+struct job_runner;
+struct sim_jobs;
 
 struct sim_node {
     struct sim_world *w;
@@ -20,6 +22,7 @@ struct sim_node {
     struct policy *policy;
     struct service *service;
     struct cluster *cluster;
+    struct job_runner *job_runner; /* NULL unless the node is running. */
     struct service_events events;
     bool running, paused, stopped;
     /* Number of disk faults before the node last started. Without a newer fault, it must not
@@ -51,7 +54,8 @@ struct sim_world {
     unsigned election_ms;
     struct buf policy;
     struct oracle *oracle; /* Receives every commit. The clients own it. */
-    uint64_t commits;      /* Number of commits seen, summed over all nodes. */
+    struct sim_jobs *jobs;
+    uint64_t commits; /* Number of commits seen, summed over all nodes. */
     bool verbose, quiet;
     unsigned violations;
 };
