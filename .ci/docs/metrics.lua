@@ -7,9 +7,10 @@ local LABELS = {
     event = "The event's ID. Only the first 500 open events are exported.",
     member = "The member's address.",
     outcome = "For requests, `OK` or the [error code](errors.md). For webhooks, `taken` if the receiver accepted the "
-        .. "message and `refused` otherwise.",
+        .. "message and `refused` otherwise. For jobs, `succeeded` or `failed`.",
     protocol = "`http` or `resp`.",
-    state = "`free`, `held`, `booked` or `blocked`.",
+    queue = "The owner and the name of jobs, such as `crm/notify`.",
+    state = "For seats, `free`, `held`, `booked` or `blocked`. For jobs, `waiting`, `failing` or `dead`.",
     version = "The version of Usher.",
     webhook = "The webhook's name in the profile.",
 }

@@ -140,6 +140,8 @@ struct store *cluster_store(struct cluster *c);
 
 /* ---- Proposing (leader) ------------------------------------------------- */
 
+/* Returns whether this node is a ready leader whose clock agrees with the majority's. */
+bool cluster_is_ready_leader(struct cluster *c);
 /* Opens the next batch as a group in the store, and returns 0 with its log index and timestamp. The
  * caller then evaluates transactions, and must call either cluster_batch_propose() or
  * cluster_batch_abandon() before it returns to the event loop.

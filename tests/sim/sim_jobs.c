@@ -9,9 +9,11 @@
 #include "base/mem.h"
 #include "script/jobs/job_runner.h"
 
-#define TIMEOUT_MS   3000
+#define TIMEOUT_MS     3000
 /* A job always succeeds after this many failures, which bounds the backoff. */
-#define FAILURES_MAX 3
+#define FAILURES_MAX   3
+/* If the log is further ahead of the clocks than this, the simulator does not wait for them. */
+#define CLOCK_AHEAD_MS 30000
 
 /* A job that is committed and not yet deleted. */
 struct model_job {
@@ -173,7 +175,20 @@ void sim_jobs_start(struct sim_node *n)
 
 /* ---- The model ------------------------------------------------------------------------------- */
 
-bool sim_jobs_done(void *jobs) { return ((const struct sim_jobs *)jobs)->pending == NULL; }
+bool sim_jobs_done(void *jobs)
+{
+    const struct sim_jobs *all = jobs;
+    const struct sim_node *leader = all->pending != NULL ? world_leader(all->w) : NULL;
+    if (leader == NULL) {
+        return all->pending == NULL;
+    }
+    const struct store *store = cluster_store(leader->cluster);
+    const struct job_queue queue = { .owner = span_of(JOB_OWNER_POLICY),
+                                     .name = span_of("notify") };
+    uint64_t logged_ms = store_time_ms(store);
+    return logged_ms > leader->env->ops->wall_ms(leader->env) + CLOCK_AHEAD_MS &&
+           jobs_first_due_ms(store, &queue) > logged_ms;
+}
 
 struct sim_jobs_numbers sim_jobs_numbers(const struct sim_jobs *jobs) { return jobs->numbers; }
 

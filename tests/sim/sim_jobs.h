@@ -19,7 +19,8 @@ void sim_jobs_free(struct sim_jobs *jobs);
 void sim_jobs_start(struct sim_node *n);
 /* Records a committed EFFECT_JOB. */
 void sim_jobs_effect(struct sim_jobs *jobs, const struct effect *f);
-/* Returns true if every committed job has been deleted. `jobs` is the struct sim_jobs. */
+/* Returns true if every committed job has been deleted, or waits only because a majority's clocks
+ * were far ahead when it was scheduled. `jobs` is the struct sim_jobs. */
 bool sim_jobs_done(void *jobs);
 
 struct sim_jobs_numbers {

@@ -217,6 +217,8 @@ void propose_run(struct cluster *c)
 
 /* ---- Public API ------------------------------------------------------------------------------ */
 
+bool cluster_is_ready_leader(struct cluster *c) { return check_ready(c, NULL) == 0; }
+
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
     struct log_state *state = c->log_state;

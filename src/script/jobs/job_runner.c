@@ -355,17 +355,19 @@ static void run_pass(void *arg)
     struct job_runner *r = arg;
     struct cluster_status status;
     cluster_status(r->o.cluster, &status);
+    /* A leader whose clock is ahead would start jobs before their time. */
+    bool ready = cluster_is_ready_leader(r->o.cluster);
     struct job_pass p = { .runner = r,
                           .store = cluster_store(r->o.cluster),
                           .now_ms = cluster_time_ms(r),
                           .committed = status.applied,
-                          .wait_ms = status.ready ? IDLE_MS : PAUSE_MS };
+                          .wait_ms = ready ? IDLE_MS : PAUSE_MS };
     stop_overdue(r);
     r->pass_soon = false;
-    if (status.ready) {
+    if (ready) {
         start_due_jobs(&p);
     }
-    if (!status.ready || r->running > 0 || jobs_exist(p.store)) {
+    if (!ready || r->running > 0 || jobs_exist(p.store)) {
         r->o.env->ops->timer_start(r->pass_timer, p.wait_ms);
     }
 }
