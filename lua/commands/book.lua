@@ -114,7 +114,11 @@ local function handle_rejection(tx, req, hold, denial)
     error(denial, 0)
 end
 
+-- The module is loaded on use, because a copy of this file must load on older nodes.
+local function answers() return require "engine.answers" end
+
 local function hold(tx, req)
+    if req.answers then answers().check(tx, req.seats, req.answers) end
     local ok, order = pcall(tx.take, tx,
         { customer = req.customer, seats = req.seats, hold = req.ttl or true, metadata = req.metadata })
     if ok then return order end
@@ -128,6 +132,7 @@ local function with_payment(req, options)
 end
 
 local function book(tx, req)
+    if req.answers then answers().check(tx, req.seats, req.answers) end
     if (req.set_price or req.booked_at) and tx.user.access ~= "operator" and tx.user.access ~= "admin" then
         deny { code = "NOPERM", message = "only an operator can use --set-price and --booked-at" }
     end
@@ -185,6 +190,7 @@ local function best(tx, req)
     local choices = seats and { types and helpers.with_types(seats, types) or seats }
         or #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
     if #choices == 0 then deny_best(req, reason, why) end
+    if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
         with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
     -- Report why the numbered seats, the first choice, failed.
@@ -223,6 +229,11 @@ end
 
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
+    if req.answers and order.status == "held" and not has_expired(tx, order) then
+        answers().update(tx, order, req.answers)
+    elseif req.answers then
+        answers().check(tx, order.seats, req.answers)
+    end
     if order.status == "booked" and not metadata then
         check_repeated_payment(tx, order, req)
         return helpers.with(tx, order, { already = true })
@@ -267,6 +278,9 @@ local function confirm(tx, req)
         check_price(req.price, answer.price, was_booked)
         return answer
     end
+    if req.answers then
+        deny { code = "BADARG", message = "--answers works for one order only", hint = "use set-answers on each" }
+    end
     local booked = true
     for _, order in ipairs(basket(req).orders) do
         booked = booked and order.status == "booked"
@@ -289,6 +303,7 @@ local METHOD = { "method", "string", meta = "M",
     help = "how the booking was paid: cash, card, comp, transfer or a provider's name" }
 local REFERENCE = { "reference", "string", meta = "R", help = "the provider's ID of the payment, or a receipt number" }
 local UNPAID = { "unpaid", "bool", help = "book the seats with an open balance, which `pay` settles later" }
+local ANSWERS = { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" }
 local TTL = { "ttl", "duration", help = "how long the hold lasts; defaults to the policy's `hold_ttl`" }
 
 local LIMIT = "The request exceeds a limit of the policy."
@@ -315,8 +330,8 @@ return {
             If the customer already holds exactly these seats with these ticket types, the command returns that order
             with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
-        options = { TTL, CODE, METADATA },
-        guest = { args = { "event", "seats", "code" }, customer = "customer", reserves = true },
+        options = { TTL, CODE, METADATA, ANSWERS },
+        guest = { args = { "event", "seats", "code", "answers" }, customer = "customer", reserves = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(hold),
     },
@@ -333,11 +348,11 @@ return {
             order with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
         options = {
-            CODE, METADATA, METHOD, REFERENCE, UNPAID,
+            CODE, METADATA, ANSWERS, METHOD, REFERENCE, UNPAID,
             { "set-price", "money", meta = "P", help = "for an import: the total price, instead of the policy's" },
             { "booked-at", "time", meta = "T", help = "for an import: when the seats were originally booked" },
         },
-        guest = { args = { "event", "seats", "code" }, customer = "customer", contact = "metadata",
+        guest = { args = { "event", "seats", "code", "answers" }, customer = "customer", contact = "metadata",
             reserves = true, books = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(book),
@@ -366,10 +381,10 @@ return {
             { "book", "bool", help = "book the seats instead of holding them" },
             { "split", "bool", help = "split the party if it cannot sit together" },
             CODE,
-            METADATA,
+            METADATA, ANSWERS,
             METHOD, REFERENCE, UNPAID,
         },
-        guest = { args = { "events", "count", "tickets", "category", "split", "code" },
+        guest = { args = { "events", "count", "tickets", "category", "split", "code", "answers" },
             customer = "customer", reserves = true },
         errors = {
             BADARG = "The count is less than 1, an event is listed twice, or both `--ttl` and `--book` are given.",
@@ -419,13 +434,14 @@ return {
         },
         options = {
             CODE,
-            METADATA,
+            METADATA, ANSWERS,
             { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
             { "price", "money", meta = "P",
                 help = "the amount that was charged; fails if the order costs a different amount" },
             METHOD, REFERENCE, UNPAID,
         },
-        guest = { args = { "order", "price", "code" }, order = "order", contact = "metadata", books = true },
+        guest = { args = { "order", "price", "code", "answers" }, order = "order", contact = "metadata",
+            books = true },
         errors = {
             BADARG = "An order is listed twice, or both `--metadata` and `--merge` are given.",
             NOTFOUND = "An order does not exist.",

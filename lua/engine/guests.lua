@@ -1,5 +1,36 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify (docs/guides/guests.md).
+local answers = require "engine.answers"
+
 local M = {}
+
+--- The `guest` field of a transaction command. It lets guests of the shop call the command.
+---@class GuestDeclaration
+---@field args? string[] The arguments and options that a guest may pass. All others are rejected.
+---@field customer? string The argument, of type `customer`, that receives the guest's customer ID.
+---@field order? string The argument that must be the guest's own order. The transaction checks this.
+---@field held? boolean That order must be a hold.
+---@field contact? string The argument, of type `json`, that receives the guest's validated name and email address. The
+--- guest must send them as `contact`.
+---@field form? GuestForm Shows the command in the shop: on the order's page if it has `order`, and otherwise on the
+--- event's page.
+---@field reserves? boolean The requested seats count toward the limits of the guest's IP address.
+---@field books? boolean The command completes a sale. Required questions must be answered, the seats count as booked
+--- from the guest's IP address, and the command is rejected if `web.checkout` is set.
+---@field waiting_list? boolean The command joins or leaves the waiting list of its `event`.
+---@field route? string|false The path after `/shop/`. The default is the command's name, and `false` means none.
+---@field access? string The access level that the guest has for this command. The default is `"client"`.
+---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
+---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
+
+--- The texts of a guest command's form. The shop derives its fields from the command's arguments.
+---@class GuestForm
+---@field title? Label The heading. The default is the command's summary.
+---@field text? Label An introduction below the heading.
+---@field labels? table<string, Label> The label of each argument. The default is its name.
+---@field button? Label The text of the button.
+---@field done? Label The confirmation. A `message` in the command's response replaces it.
+---@field show? fun(tx: Tx, event: Event, order?: Order): boolean Returns whether a page shows the form. It does not
+--- restrict who can call the command.
 
 -- Returns the value of the argument `name` in a request, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
@@ -24,7 +55,83 @@ function M.run(tx, req, command, customer)
     local declaration = command.guest
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
-    return command.run(tx, req)
+    -- With an external checkout, sending the contact details is the guest's last request before the payment.
+    local completes = order and order.status == "held" and (declaration.books or declaration.contact)
+    local response, message, code = command.run(tx, req)
+    if completes and message == nil then answers.require_all(tx, order) end
+    return response, message, code
+end
+
+-- ---- Forms ------------------------------------------------------------------------------------
+
+local FIELD_TYPES = { int = "number", money = "amount", bool = "checkbox" }
+
+-- Returns the values that a guest chooses from for an argument, or nil if the guest types it.
+local function choices_for(definition, event, order)
+    if definition.type == "category" then return event:categories() end
+    if definition.type ~= "seat" or not order then return definition.choices end
+    local seats = {}
+    for i, place in ipairs(order.seats) do
+        seats[i] = (place.event ~= event and place.event.id .. ":" or "") .. place.label .. (place.area and "*1" or "")
+    end
+    return seats
+end
+
+-- Returns the form field for an argument, in the same format as a question.
+local function field_for(definition, label, event, order)
+    local field = { name = definition.name, type = FIELD_TYPES[definition.type] or "text",
+        label = label or definition.name:gsub("[_-]", " "):gsub("^%l", string.upper),
+        default = definition.default,
+        required = definition.required and definition.type ~= "bool" }
+    if field.type == "checkbox" then field.default = field.default == "true" end
+    if field.type == "number" or field.type == "amount" then field.default = tonumber(field.default) end
+    for i, value in ipairs(choices_for(definition, event, order) or {}) do
+        field.type, field.choices = "choice", field.choices or json.list {}
+        field.choices[i] = { value = value, label = value }
+    end
+    return field
+end
+
+-- Returns the form for one command. The page supplies the order and the first event argument, and the guest the others.
+local function form_for(declaration, definition, event, order)
+    local form, allowed = declaration.form, {}
+    for _, name in ipairs(definition.guest.args) do allowed[name] = true end
+    local out = { route = definition.guest.route, title = form.title or definition.summary ~= "" and definition.summary
+        or definition.name, text = form.text, button = form.button, done = form.done,
+        contact = definition.guest.contact, values = {}, fields = json.list {} }
+    local has_event = false
+    for _, one in ipairs(definition.args) do
+        if one.name == declaration.order then
+            out.values[one.name] = order.id
+        elseif allowed[one.name] and one.type == "event" and not has_event then
+            out.values[one.name], has_event = event.id, true
+        elseif allowed[one.name] then
+            table.insert(out.fields, field_for(one, (form.labels or {})[one.name], event, order))
+        end
+    end
+    return out
+end
+
+-- Returns whether a command's form belongs on the page of this order, or on the event's page if `order` is nil.
+local function belongs_on(declaration, order)
+    if not order then return not declaration.order end
+    return declaration.order and order.status == (declaration.held and "held" or "booked")
+end
+
+--- Returns the forms for an event's page, or for the page of an order, sorted by the names of their commands.
+---@param tx Tx
+---@param event Event
+---@param order? Order
+---@return table[]
+function M.forms(tx, event, order)
+    local out = json.list {}
+    for _, one in ipairs(tx:guest_forms()) do
+        local show = one.guest.form.show
+        if belongs_on(one.guest, order) and (not show or show(tx, event, order)) then
+            out[#out + 1] = form_for(one.guest, one.definition, event, order)
+        end
+    end
+    return out
 end
 
 return M

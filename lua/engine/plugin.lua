@@ -131,6 +131,11 @@ local function read_jobs(jobs)
     return jobs
 end
 
+local function read_questions(list)
+    local out, problem = require("engine.questions").read(list)
+    return out or fail("%s", problem)
+end
+
 local function unchanged(section) return section end
 
 --- The sections of `plugin{...}`. Each function gets the section's table, which is empty if the plugin omits it. It
@@ -146,7 +151,7 @@ local SECTIONS = {
     jobs = read_jobs,
     timers = unchanged,
     routes = unchanged,
-    questions = unchanged,
+    questions = read_questions,
     page = unchanged,
 }
 

@@ -313,7 +313,7 @@ local function best_settings(best, what, level)
 end
 
 local SETTINGS = { types = true, hold_ttl = true, hold_max = true, wait_ttl = true, late_confirm = true, best = true,
-    rules = true, price = true, charges = true, hooks = true, settings = true }
+    rules = true, price = true, charges = true, questions = true, hooks = true, settings = true }
 local POLICY = { name = true, rulesets = true, commands = true, codes = true }
 for key in pairs(SETTINGS) do POLICY[key] = true end
 
@@ -342,6 +342,11 @@ local function settings(spec, base, what, level)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
     out.charges = spec.charges ~= nil and charge_list(spec.charges, what, level + 1) or base.charges
+    if spec.questions ~= nil then
+        local problem
+        out.questions, problem = require("engine.questions").read(spec.questions)
+        if problem then raise(level + 1, "%s: %s", what, problem) end
+    end
     check_type(what .. ": types", spec.types, "table", level + 1)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
     out.best = spec.best and best_settings(spec.best, what .. ": best", level + 1) or base.best

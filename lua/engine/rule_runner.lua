@@ -4,6 +4,7 @@
 --- The C engine builds the ask, calls `judge`, and rejects the request if that returns a rejection. This code must not
 --- change the state, and all of it counts toward the transaction's budget.
 local alternatives = require "engine.alternatives"
+local answers = require "engine.answers"
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
 local plugins = require "engine.plugin_runner"
@@ -27,6 +28,7 @@ local M = {}
 ---@field customer string The customer who will own the order. For `give`, `order.customer` is the previous owner.
 ---@field user User The user who sent the request.
 ---@field codes table<string, true> The codes given with `--code`, either now or when the order was created.
+---@field answers table<string, any> The answers to the order's questions, with the defaults for those not answered.
 ---@field metadata? string The request's metadata, as JSON text.
 ---@field after "held"|"booked" The status that the seats will have.
 ---@field expires_at? integer For a new or extended hold, the time when it will expire.
@@ -43,6 +45,8 @@ local LAZY = {
         local status = ask.order and ask.order.status
         return tx:codes((status == "held" or status == "booked") and ask.order or nil)
     end,
+    answers = answers.of_order,
+    answers_by_place = answers.by_place,
     seats = function() return {} end,
     gains = function() return {} end,
     leaves = function() return {} end,
@@ -50,7 +54,7 @@ local LAZY = {
 }
 -- Fields that may be nil. Reading an unknown field raises an error, so that a misspelled name is detected.
 local OPTIONAL = { order = true, metadata = true, expires_at = true, count = true, exchange = true, waiting = true,
-    event = true, size = true, events = true, plan = true, price = true }
+    event = true, size = true, events = true, plan = true, price = true, given_answers = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
 
 local function raise_unknown_field(key)
@@ -99,6 +103,13 @@ end
 ---@return "free"|"held"|"booked"|"blocked" status The seat's status after the request.
 function Ask:status(seat)
     return planned_statuses(self)[seat.seat] or seat.status
+end
+
+--- Returns the answers to the questions of each ticket of a place, with the defaults for those not answered.
+---@param place Place One of the request's places.
+---@return table[] answers One table for a seat, and one for each ticket of a standing place.
+function Ask:ticket_answers(place)
+    return self.answers_by_place[answers.key_of(place)] or { {} }
 end
 
 local function at_event(places, event)
@@ -389,7 +400,7 @@ end
 local function ask_with_seats(ask, seats)
     local one, gained = {}, {}
     for key, value in next, ask do one[key] = value end
-    one.plan, one.all, one.seats, one.gains = nil, nil, {}, {}
+    one.plan, one.all, one.answers_by_place, one.seats, one.gains = nil, nil, nil, {}, {}
     for i, seat in ipairs(seats) do one.gains[i] = place_of(seat, type_of(ask, seats, i)) end
     for _, place in ipairs(ask.gains) do gained[place.seat] = true end
     for _, place in ipairs(ask.seats) do

@@ -69,6 +69,7 @@ struct guest_def {
     bool reserves;     /* The requested seats count toward the limits of the guest's address. */
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
+    bool has_form;     /* The shop shows a form for the command. */
     char **statuses;   /* A list shows only the rows with these statuses. */
     char **public_fields; /* The fields of an order that other guests may see. */
 };

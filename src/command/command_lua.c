@@ -332,16 +332,62 @@ static void check_guest(lua_State *L, const struct command_def *def)
     }
 }
 
+/* Raises an error unless the value on top of the stack is nil, a string, or a table from language
+ * codes to strings. [-1, +0] */
+static void check_label(lua_State *L, const char *name)
+{
+    int label = lua_gettop(L);
+    bool valid = lua_isnil(L, label) || lua_type(L, label) == LUA_TSTRING;
+    if (lua_istable(L, label)) {
+        for (lua_pushnil(L); lua_next(L, label); lua_pop(L, 1)) {
+            valid = lua_type(L, -2) == LUA_TSTRING && lua_type(L, -1) == LUA_TSTRING;
+            if (!valid) {
+                break;
+            }
+        }
+    }
+    if (!valid) {
+        luaL_error(L, "guest.form: '%s' must be a string, or a table such as { en = \"...\" }",
+                   name);
+    }
+    lua_settop(L, label - 1);
+}
+
+/* Validates the texts of the form at index `form`. */
+static void check_form_texts(lua_State *L, int form, const struct guest_def *guest)
+{
+    static const char *const texts[] = { "title", "text", "button", "done" };
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        lua_getfield(L, form, texts[i]);
+        check_label(L, texts[i]);
+    }
+    int type = lua_getfield(L, form, "labels"), labels = lua_gettop(L);
+    if (type == LUA_TTABLE) {
+        check_keys(L, labels, (const char *const *)guest->args, 0, "guest.form.labels: ");
+        for (char **name = guest->args; *name != NULL; name++) {
+            lua_getfield(L, labels, *name);
+            check_label(L, *name);
+        }
+    } else if (type != LUA_TNIL) {
+        luaL_error(L, "guest.form: 'labels' must be a table");
+    }
+    lua_pop(L, 1);
+}
+
 /* Validates `guest.form`, which stays in Lua for lua/engine/guests.lua. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
     static const char *const keys[] = { "title", "text", "button", "done", "labels", "show", NULL };
     int type = lua_getfield(L, guest, "form"), form = lua_gettop(L);
-    if (type != LUA_TNIL && (type != LUA_TTABLE || def->read != READ_NONE)) {
-        luaL_error(L, "guest: 'form' must be a table, and the command must not be a read");
+    if (type != LUA_TNIL &&
+        (type != LUA_TTABLE || def->read != READ_NONE || def->guest->route == NULL)) {
+        luaL_error(
+            L, "guest: 'form' must be a table, and needs a command that writes and has a route");
     }
     if (type == LUA_TTABLE) {
         check_keys(L, form, keys, 0, "guest.form: ");
+        check_form_texts(L, form, def->guest);
+        def->guest->has_form = true;
         type = lua_getfield(L, form, "show");
         if (type != LUA_TNIL && type != LUA_TFUNCTION) {
             luaL_error(L, "guest.form: 'show' must be a function");

@@ -93,6 +93,8 @@ bool direct_take(lua_State *L);
 /* Returns whether the current call is a guest's and must run through engine/guests.lua. Raises a
  * rejection if the command's `guest` declaration does not allow the call. [-0, +0] */
 bool guest_request_begin(lua_State *L);
+/* tx:guest_forms() returns {guest=, definition=} for each command that has a form in the shop. */
+int tx_guest_forms(lua_State *L);
 
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
 

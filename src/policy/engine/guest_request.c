@@ -3,7 +3,10 @@
 #include <lauxlib.h>
 
 #include "policy/engine/engine.h"
+#include "policy/engine/loading/load.h"
+#include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
 
 bool guest_request_begin(lua_State *L)
 {
@@ -20,6 +23,31 @@ bool guest_request_begin(lua_State *L)
         vm_reject(L, &e);
     }
     return true;
+}
+
+int tx_guest_forms(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    const struct registry *registry = engine_of(p)->registry;
+    object_check_tx(L);
+    lua_settop(L, 0);
+    lua_newtable(L);
+    for (size_t i = 0; i < registry_count(registry); i++, lua_settop(L, 1)) {
+        const struct command_def *def = registry_at(registry, i);
+        if (def->guest == NULL || !def->guest->has_form) {
+            continue;
+        }
+        command_table_push(L, def->name);
+        lua_createtable(L, 0, 2);
+        lua_getfield(L, -2, "guest");
+        lua_setfield(L, -2, "guest");
+        buf_clear(&p->scratch);
+        command_json(def, &p->scratch);
+        lua_json_decode(L, buf_span(&p->scratch));
+        lua_setfield(L, -2, "definition");
+        lua_rawseti(L, 1, (lua_Integer)lua_rawlen(L, 1) + 1);
+    }
+    return 1;
 }
 
 /* Calls normalize() of engine/contact.lua with the engine's `contact_check`. */

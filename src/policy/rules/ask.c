@@ -1,6 +1,7 @@
 /* Builds the Lua table `ask`, which describes a request to rules and price functions. */
 #include "policy/rules/rules.h"
 
+#include "policy/rules/request_answers.h"
 #include "policy/vm/vm_values.h"
 
 /* Returns whether there are places and all belong to one event, which is the usual case. */
@@ -87,6 +88,11 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
     if (ask->metadata.len > 0) {
         vm_push_span(L, ask->metadata);
         lua_setfield(L, -2, "metadata");
+    }
+    struct span answers = ask->verb == VERB_TAKE ? answers_of_request(p) : SPAN_EMPTY;
+    if (answers.len > 0) {
+        vm_push_span(L, answers);
+        lua_setfield(L, -2, "given_answers");
     }
     if (ask->order != 0) {
         lua_pushvalue(L, ask->order);

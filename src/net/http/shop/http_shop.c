@@ -6,6 +6,7 @@
  * are for responses that are not simply a command's response. */
 #include "net/http/shop/http_shop.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -34,18 +35,25 @@ static const struct shop_route {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-/* Returns the command that declares the request's path as its route, or NULL. */
+/* Returns the command that declares the request's path as its route, or NULL. The route
+ * usher:NAME leads to a new built-in command even if a user's command has taken its name. The
+ * commands that the shop had from the start cannot be reached that way, so that a policy's copy
+ * always applies. */
 static const struct command_def *find_declared(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
+    struct span route = span_make(path.data + skip, path.len - skip);
     for (size_t i = 0; i < registry_count(registry); i++) {
         const struct command_def *def = registry_at(registry, i);
-        if (def->guest != NULL && def->guest->route != NULL &&
-            span_is(span_make(path.data + skip, path.len - skip), def->guest->route)) {
+        if (def->guest != NULL && def->guest->route != NULL && span_is(route, def->guest->route)) {
             return def;
         }
     }
-    return NULL;
+    const struct command_def *def = registry_find(registry, route);
+    bool qualified = def != NULL && def->guest != NULL && def->guest->route != NULL &&
+                     def->since != NULL && strcmp(def->since, "0.1.0") != 0 &&
+                     strcmp(def->since, "0.2.0") != 0 && memchr(route.data, ':', route.len) != NULL;
+    return qualified ? def : NULL;
 }
 
 /* Sets x->shop->command, and keeps the definition alive even if a new policy replaces it. Returns
@@ -78,7 +86,8 @@ static shop_handler find_handler(struct http_exchange *x)
             respond_error(x, 400, ERR_BADARG, "", "the URL is malformed");
             return NULL;
         } else {
-            x->shop->command_name = route->command;
+            (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s",
+                           route->command != NULL ? route->command : "");
             bool usable = route->command == NULL ||
                           use_command(x, registry_find(registry, span_of(route->command)));
             return usable ? route->run : NULL;
@@ -86,7 +95,9 @@ static shop_handler find_handler(struct http_exchange *x)
     }
     const struct command_def *def = reads || writes ? NULL : find_declared(registry, x->in.path);
     if (def != NULL && method_matches(x, def->read != READ_NONE ? "GET" : "POST")) {
-        x->shop->command_name = def->name;
+        (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s%s",
+                       registry_find(registry, span_of(def->name)) == def ? "" : COMMAND_QUALIFIER,
+                       def->name);
         return use_command(x, def) ? shop_run_command : NULL;
     }
     respond_no_route(x, def != NULL ? def->read != READ_NONE : reads,

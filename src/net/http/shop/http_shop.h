@@ -12,7 +12,7 @@ struct shop_request {
     /* The route's command, or NULL. It has a `guest` declaration, and the request holds a reference
      * to it. */
     struct command_def *command;
-    const char *command_name; /* The name under which it is submitted. */
+    char command_name[NAME_BYTES_MAX]; /* The name under which it is submitted. */
     struct guest guest;
     /* Earlier guests of the same browser, most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "policy/rules/request_answers.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/field_changes.h"
@@ -344,6 +345,8 @@ static int do_take(lua_State *L)
         check_customer(L, &t);
     }
     make_order(L, &t);
+    object_push_order(L, t.f.id);
+    answers_save(L, lua_gettop(L));
     complete_order(L, &t, HOOK_TAKE);
     object_push_order(L, t.f.id);
     return 1;

@@ -1,0 +1,66 @@
+--- The commands for questions and for the shop's forms: questions, set-answers and guest-forms.
+---
+--- The engine's modules are loaded on use, because a copy of this file must load on older nodes.
+local function questions(tx, req)
+    local out = json.list {}
+    for i, one in ipairs(require("engine.questions").of(tx, req.event)) do
+        out[i] = { name = one.name, type = one.type, per = one.per, label = one.label, help = one.help,
+            required = one.required, default = one.default, choices = one.choices, min = one.min, max = one.max }
+    end
+    return out
+end
+
+local EVENT = { "event", "event", help = "the event's ID" }
+
+return {
+    command {
+        name = "questions", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "Questions",
+        summary = "List the questions that buyers of an event answer",
+        example = "questions 1",
+        description = [[Lists the questions that the policy and the plugins ask for each order and for each ticket. Send
+            the answers with `set-answers`, or with the option `--answers` of `hold`, `book`, `best` and `confirm`.]],
+        args = { EVENT },
+        guest = { args = { "event" }, access = "public" },
+        errors = { NOTFOUND = "The event does not exist." },
+        run = questions,
+    },
+    command {
+        name = "set-answers", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "Order",
+        summary = "Answer the questions of an order",
+        example = "set-answers 7H2K '{}'",
+        description = [[Stores answers to the questions of a held or booked order. Each member of the JSON object
+            answers one question, and null removes an answer. The member `tickets` is a list with one such object for
+            each ticket, in the order of `seats`. Other answers stay as they are.
+
+            A hold is evaluated by the rules and priced again, so the response has the total that the answers lead to.
+            The price of a booked order does not change.]],
+        args = {
+            { "order", "order", help = "the order's ID" },
+            { "answers", "json", help = [[the answers, such as {"note":"late","tickets":[{"meal":"fish"}]}]] },
+        },
+        guest = { args = { "order", "answers" }, order = "order", held = true },
+        errors = {
+            BADARG = "A question does not exist, an answer is not valid, or the number of tickets is wrong.",
+            NOTFOUND = "The order does not exist.",
+            DENIED = "A rule rejects the answers.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order was released or cancelled.",
+        },
+        run = function(tx, req) return require("engine.answers").update(tx, req.order, req.answers) end,
+    },
+    command {
+        name = "guest-forms", group = "events", kind = "transaction", access = "client", read = "local",
+        since = "0.3.0", response = "GuestForms",
+        summary = "List the forms that the shop shows to guests",
+        example = "guest-forms 1",
+        description = [[Lists the commands that guests can run from an event's page, with the fields of their forms.
+            With `--order`, it lists those on the page of that order instead.]],
+        args = { EVENT },
+        options = { { "order", "order", help = "list the forms for this order" } },
+        guest = { args = { "event", "order" }, order = "order" },
+        errors = { NOTFOUND = "The event or the order does not exist." },
+        run = function(tx, req) return require("engine.guests").forms(tx, req.event, req.order) end,
+    },
+}

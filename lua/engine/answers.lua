@@ -1,0 +1,226 @@
+--- Reads, stores and checks the answers to an order's questions (docs/guides/guests.md).
+---
+--- A request gives answers as one JSON object. Its members answer the order's questions, and its member `tickets` is a
+--- list with one such object per ticket. Only given answers are stored. Defaults are added when rules read them.
+local helpers = require "engine.order_helpers"
+local questions = require "engine.questions"
+
+local M = {}
+
+local function reject(text, ...)
+    deny { code = "BADARG", message = "answers: " .. text:format(...), hint = "`questions EVENT` lists the questions" }
+end
+
+-- Returns the event of a place, which may also be a seat, or a table as tx:take accepts it.
+local function event_of(place) return place.event or (place.seat or place.area).event end
+
+--- Returns the questions that apply to some places: `order` has those of the order, and `ticket[event]` those of each ticket
+--- at that event. Each is a table from names to questions.
+local function questions_for(tx, places)
+    local asked = { order = {}, ticket = {}, any = false }
+    for _, place in ipairs(places) do
+        local event = event_of(place)
+        if not asked.ticket[event] then
+            asked.ticket[event] = {}
+            for _, question in ipairs(questions.of(tx, event)) do
+                local set = question.per == "order" and asked.order or asked.ticket[event]
+                set[question.name], asked.any = set[question.name] or question, true
+            end
+        end
+    end
+    return asked
+end
+
+-- Returns a list that has each place once for each of its tickets.
+local function tickets_of(places)
+    local tickets = {}
+    for _, place in ipairs(places) do
+        for _ = 1, place.area and place.count or 1 do tickets[#tickets + 1] = place end
+    end
+    return tickets
+end
+
+local function copy(answers)
+    local out = {}
+    for name, value in pairs(answers or {}) do out[name] = value end
+    return out
+end
+
+--- Decodes the answers of a request. `values` lacks the members that are null, and `members` has all of them.
+local function decode(text)
+    helpers.object_text(text, "answers")
+    local values, members = json.decode(text), require("engine.cjson").decode(text)
+    local tickets, ticket_members = values.tickets, members.tickets
+    values.tickets, members.tickets = nil, nil
+    if tickets ~= nil and not json.is_list(tickets) then reject "tickets must be a list with one object per ticket" end
+    local given = { values = values, members = members, tickets = tickets and {} }
+    for i = 1, tickets and #ticket_members or 0 do
+        if type(tickets[i]) ~= "table" or json.is_list(tickets[i]) then reject("ticket %d must be an object", i) end
+        given.tickets[i] = { values = tickets[i], members = ticket_members[i] }
+    end
+    return given
+end
+
+--- Returns the `stored` answers with the `given` ones applied. Null and blank text remove an answer. `whose` starts
+--- error messages.
+local function merged(stored, given, asked, whose)
+    local out = copy(stored)
+    for name in pairs(given and given.members or {}) do
+        local question, value = asked[name], given.values[name]
+        if not question then reject("%s has no question '%s'", whose, name:sub(1, 60)) end
+        if type(value) == "string" and not value:find "%S" then value = nil end
+        local expected = value ~= nil and questions.expected(question, value)
+        if expected then reject("'%s' of %s must be %s", name, whose, expected) end
+        out[name] = value
+    end
+    return out
+end
+
+local function with_defaults(answers, asked)
+    for name, question in pairs(asked) do
+        if answers[name] == nil then answers[name] = question.default end
+    end
+    return answers
+end
+
+--- Validates the answers in `text` for these places. Returns the answers of the order, and the list of the tickets'
+--- answers if `text` has any. They include the stored answers of `order`, which may be nil.
+local function apply(tx, places, order, text)
+    local asked, given = questions_for(tx, places), decode(text)
+    local answers = merged(order and order.answers, given, asked.order, "the order")
+    if not given.tickets then return answers end
+    local tickets, stored = tickets_of(places), order and order.ticket_answers or {}
+    if #given.tickets ~= #tickets then
+        reject("tickets has %d elements, but the order has %d tickets", #given.tickets, #tickets)
+    end
+    for i, place in ipairs(tickets) do
+        tickets[i] = merged(stored[i], given.tickets[i], asked.ticket[event_of(place)], "ticket " .. i)
+    end
+    return answers, tickets
+end
+
+--- Rejects the request unless `text` has valid answers for a new order with these places.
+---@param tx Tx
+---@param places Place[]
+---@param text string The answers, as JSON text.
+function M.check(tx, places, text) apply(tx, places, nil, text) end
+
+--- Validates the answers in `text` and stores them in the order. Returns whether any answer changed.
+---@param tx Tx
+---@param order Order
+---@param text string The answers, as JSON text.
+---@return boolean
+function M.save(tx, order, text)
+    local before = json.encode { order.answers or false, order.ticket_answers or false }
+    tx:set_answers(order, apply(tx, order.seats, order, text))
+    return json.encode { order.answers or false, order.ticket_answers or false } ~= before
+end
+
+--- Changes the answers of an order. A hold is then evaluated by the rules and priced again.
+---@param tx Tx
+---@param order Order
+---@param text string The answers, as JSON text.
+---@return Order
+function M.update(tx, order, text)
+    helpers.need_live(order)
+    if order.status == "held" and order.expires_at <= tx.now then
+        deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
+    end
+    if M.save(tx, order, text) and order.status == "held" then return tx:reseat(order, order.seats) end
+    return order
+end
+
+local function require_answers(answers, asked, whose)
+    for name, question in pairs(asked) do
+        local answer = answers[name]
+        if answer == nil then answer = question.default end
+        if question.required and not answer then reject("'%s' of %s is required", name, whose) end
+    end
+end
+
+--- Rejects the request if a required question of the order or of one of its tickets is not answered.
+---@param tx Tx
+---@param order Order
+function M.require_all(tx, order)
+    local asked = questions_for(tx, order.seats)
+    if not asked.any then return end
+    local stored = order.ticket_answers or {}
+    require_answers(order.answers or {}, asked.order, "the order")
+    for i, place in ipairs(tickets_of(order.seats)) do
+        require_answers(stored[i] or {}, asked.ticket[place.event], "ticket " .. i)
+    end
+end
+
+--- Stores the request's answers in a new order, before any hook runs. The engine calls this.
+---@param tx Tx
+---@param order Order
+---@param text string The request's answers, or "". Without questions, they are some other argument of a user's command.
+---@param guest_books boolean Whether the command completes a sale for a guest.
+function M.on_take(tx, order, text, guest_books)
+    if text ~= "" and questions_for(tx, order.seats).any then M.save(tx, order, text) end
+    if guest_books and order.status == "booked" then M.require_all(tx, order) end
+end
+
+-- ---- What rules and prices see ---------------------------------------------------------------
+
+-- Returns the request's decoded answers if the ask creates an order or books an expired one, and nil otherwise.
+local function given_for(ask, asked)
+    local text = asked.any and (not ask.order or ask.order.status == "expired") and ask.given_answers
+    return text and decode(text) or nil
+end
+
+--- Returns the answers to the order's questions as they will be after the request, with defaults.
+---@param tx Tx
+---@param ask Ask
+---@return table<string, any>
+function M.of_order(tx, ask)
+    local asked = questions_for(tx, ask.all[1] and ask.all or { { event = ask.event } })
+    local answers = merged(ask.order and ask.order.answers, given_for(ask, asked), asked.order, "the order")
+    return with_defaults(answers, asked.order)
+end
+
+--- Returns a string that identifies a seat, or the standing places of one area and ticket type.
+---@param place Place|Seat
+---@return string
+function M.key_of(place)
+    return ("%s:%s=%s"):format(place.event.id, place.label, not place.seat and place.type or "")
+end
+
+--- Returns the order's stored answers for each of `tickets`. A ticket that the order does not have yet continues one
+--- that it gives up at the same event.
+local function stored_for(order, tickets)
+    local out, old, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
+    local used = {}
+    for _, key_of in ipairs { M.key_of, function(place) return place.event.id end } do
+        local unused = {} -- Maps a key to the positions of the order's tickets, last first.
+        for k = #old, 1, -1 do
+            local key = key_of(old[k])
+            unused[key] = unused[key] or {}
+            if not used[k] then table.insert(unused[key], k) end
+        end
+        for i, place in ipairs(tickets) do
+            local k = not out[i] and table.remove(unused[key_of(place)] or {})
+            if k then out[i], used[k] = stored[k] or {}, true end
+        end
+    end
+    return out
+end
+
+--- Returns a table that maps the key of each place to the list of its tickets' answers, as they will be after the
+--- request and with defaults.
+---@param tx Tx
+---@param ask Ask
+---@return table<string, table[]>
+function M.by_place(tx, ask)
+    local asked, tickets, out = questions_for(tx, ask.all), tickets_of(ask.all), {}
+    local stored = ask.order and stored_for(ask.order, tickets) or {}
+    local given = (given_for(ask, asked) or {}).tickets or {}
+    for i, place in ipairs(tickets) do
+        local key, own = M.key_of(place), asked.ticket[place.event]
+        out[key] = out[key] or {}
+        table.insert(out[key], with_defaults(merged(stored[i], given[i], own, "ticket " .. i), own))
+    end
+    return out
+end
+
+return M

@@ -1,0 +1,55 @@
+--- Tests the shop while a cluster is being upgraded from version 0.2.0, under a policy with that version's commands.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local json = require "cjson"
+local process = require "spec.support.process"
+
+local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true }
+local OLD, NEW = 1, 2
+
+describe("the shop in a cluster of two versions", function()
+    local c, web
+    local count = 0
+    setup(function()
+        local port = cluster.free_port(2)
+        web = curl.new(port)
+        c = cluster.new { n = 2, program = require("spec.support.released")[2].program,
+            profile = ('web = { listen = "localhost:%d" }'):format(port) }
+        c:must(OLD, "add-event", "1", '[{"row":"A","seats":20}]')
+        c:must(OLD, "deploy-policy", json.encode { ["book.lua"] = c:must(OLD, "policies", "0").files["book.lua"],
+            ["policy.lua"] = 'return policy { commands = { (require "book") }, '
+                .. "price = function(tx) return 100 + #tx.user.roles end }" })
+        assert.equal(0, c:stop(NEW))
+        c.nodes[NEW].program = nil
+        c:start(NEW)
+        c:ready()
+    end)
+    teardown(function() c:close() end)
+
+    local function lead(i)
+        process.wait_for("node " .. i .. " leads", 20, function()
+            c:call(i, "transfer-leader", c.nodes[i].address)
+            return c:leader() == i and web:get(3 - i, "/shop/events") == 200
+        end)
+    end
+
+    for _, case in ipairs { { "an old leader", OLD, NEW }, { "a new leader and an old follower", NEW, OLD },
+        { "a new leader", NEW, NEW } } do
+        it("sells and protects orders with " .. case[1], function()
+            lead(case[2])
+            count = count + 1
+            local function post(guest, path, body)
+                local jar = ("%s/%s-%d"):format(c.dir, guest, count)
+                return web:post(case[3], "/shop/" .. path, body, "-b", jar, "-c", jar)
+            end
+            local _, held = post("ann", "hold", { event = "1", seats = { "A" .. count } })
+            local confirm = { order = held.order, contact = CONTACT }
+            assert.equal(400, (post("ann", "extend", { order = held.order, ttl = "20m" })))
+            assert.equal(400, (post("ann", "confirm", { order = held.order, contact = { name = "Ann" } })))
+            assert.equal(403, (post("bob", "release", { order = held.order })))
+            assert.equal(403, (post("bob", "confirm", confirm)))
+            local _, booked = post("ann", "confirm", confirm)
+            assert.same({ "booked", 100, CONTACT }, { booked.status, booked.price, booked.metadata })
+        end)
+    end
+end)

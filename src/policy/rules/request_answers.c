@@ -1,0 +1,34 @@
+/* Finds the answers of the current request, and calls the Lua code that stores them. */
+#include "policy/rules/request_answers.h"
+
+#include "policy/vm/vm_values.h"
+
+/* Returns whether new orders are the request's own. Those that hooks create, or that are offered to
+ * waiting customers, do not get its answers. */
+static bool acts_for_request(const struct policy *p)
+{
+    return p->call != NULL && !p->with_codes && p->rule_state.hook_depth == 0;
+}
+
+struct span answers_of_request(const struct policy *p)
+{
+    const struct call_value *v = acts_for_request(p) ? call_value(p->call, "answers") : NULL;
+    return v != NULL && v->def->type == ARG_JSON && !v->def->many ? v->text : SPAN_EMPTY;
+}
+
+void answers_save(lua_State *L, int order)
+{
+    const struct policy *p = vm_of(L);
+    struct span text = answers_of_request(p);
+    bool guest_books = acts_for_request(p) && p->user != NULL && p->user->guest != NULL &&
+                       p->call->def->guest != NULL && p->call->def->guest->books;
+    if (text.len == 0 && !guest_books) {
+        return;
+    }
+    vm_push_builtin_function(L, "engine.answers", "on_take");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+    lua_pushvalue(L, order);
+    vm_push_span(L, text);
+    lua_pushboolean(L, guest_books);
+    lua_call(L, 4, 0);
+}

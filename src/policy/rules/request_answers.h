@@ -1,0 +1,14 @@
+/* Passes a request's answers to lua/engine/answers.lua, which implements questions. */
+#ifndef USHER_POLICY_REQUEST_ANSWERS_H
+#define USHER_POLICY_REQUEST_ANSWERS_H
+
+#include "policy/vm/vm.h"
+
+/* Returns the JSON text of the request's `answers` argument if it applies to new orders, and
+ * otherwise an empty span. Does not raise. */
+struct span answers_of_request(const struct policy *p);
+/* Validates those answers and stores them in the new order at the absolute stack index `order`.
+ * Rejects a guest's booking that lacks a required answer. [-0, +0] */
+void answers_save(lua_State *L, int order);
+
+#endif
