@@ -41,6 +41,13 @@ export async function loadTranslations(offered, ...load) {
 /** Returns the code of the page's language, such as "en". */
 export function language() { return current; }
 
+/** Text from a venue: a string, or its translations by language code. @typedef {string|Record<string, string>} Label */
+
+/** Returns a venue's text in the page's language, or else in English or in any language that it has. @param {Label} label */
+export function localized(label) {
+    return String(typeof label === "object" ? label[current] ?? label.en ?? Object.values(label)[0] : label);
+}
+
 /** Returns the locale for numbers and dates: the page's language with the user's region, such as "en-GB". */
 export function locale() {
     return navigator.languages.find((one) => one.toLowerCase().split("-")[0] === current) ?? current;

@@ -4,6 +4,7 @@ import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
+import { adoptLinkedCodes } from "./codes.js";
 import { showEvent } from "./event/event.js";
 import { frame } from "./frame.js";
 import { showList } from "./list.js";
@@ -35,6 +36,7 @@ function showError(main, error) {
 }
 
 async function start() {
+    adoptLinkedCodes();
     /** @type {Settings} */
     const settings = await request("GET", "/shop/settings").catch(() => ({ name: null }));
     await loadTranslations(settings.languages ?? ["en"], (code) => import(`../shared/words/${code}.js`),

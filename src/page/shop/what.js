@@ -15,7 +15,9 @@ import { formatTime, startOf } from "../shared/time.js";
 /** @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number, text?: string,
  *   included?: number }} Line */
 /** @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[], lines: Line[],
- *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean }} Order */
+ *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
+ *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
+ *   codes_ignored?: string[] }} Order */
 
 /** @type {string|undefined} */
 let zone;

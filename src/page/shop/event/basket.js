@@ -2,6 +2,7 @@
  * immediately, while the basket sends one request at a time, always for the latest selection. If the node rejects a request, the
  * selection reverts to the seats that are held. */
 import { Problem, request, serverTime } from "../../shared/api.js";
+import { codeArgument, recordCodes, recordRejection } from "../codes.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {{ seat: string, type?: string|null, count?: number }} Place */
@@ -20,6 +21,23 @@ export function parsePlace(argument) {
 
 /** Returns whether an order is a hold that has not expired yet. @param {Order} order */
 export const isHeld = (order) => order.status === "held" && (order.expires_at ?? 0) > serverTime();
+
+/** Sends a request for seats with the buyer's codes, and records their effect.
+ * @param {string} route The path after /shop/. @param {object} values @returns {Promise<any>} */
+export async function requestSeats(route, values) {
+    try {
+        return recordCodes(await request("POST", `/shop/${route}`, { ...values, ...codeArgument() }));
+    } catch (error) {
+        if (error instanceof Problem) recordRejection(error);
+        throw error;
+    }
+}
+
+/** Applies the buyer's codes to a held order, and returns the order with its new price.
+ * @param {Order} order @returns {Promise<Order>} */
+export function applyCodes({ order, seats }) {
+    return requestSeats("set-seats", { order, seats: seats.map((place) => `${place.event}:${toArgument(place)}`) });
+}
 
 /** @typedef {object} Callbacks
  * @property {() => void} changed Called when the selection, the order or isPending() changes.
@@ -59,8 +77,8 @@ export class Basket {
      * @param {Place[]} places @returns {Promise<Order|null>} */
     async #send(places) {
         const order = this.#order?.order, seats = places.map(toArgument);
-        if (!order) return request("POST", "/shop/hold", { event: this.#event, seats });
-        if (places.length > 0) return request("POST", "/shop/set-seats", { order, seats });
+        if (!order) return requestSeats("hold", { event: this.#event, seats });
+        if (places.length > 0) return requestSeats("set-seats", { order, seats });
         await request("POST", "/shop/release", { order });
         return null;
     }
@@ -120,10 +138,22 @@ export class Basket {
     /** Holds the best available seats. @param {{ count: number, tickets?: string[], category?: string }} criteria */
     async holdBest(criteria) {
         try {
-            this.setOrder(await request("POST", "/shop/best", { events: this.#event, ...criteria }));
+            this.setOrder(await requestSeats("best", { events: this.#event, ...criteria }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             this.#on.rejected(error);
+        }
+    }
+
+    /** Applies the buyer's codes to the order, if there is one. */
+    async applyCodes() {
+        await this.#synced;
+        try {
+            const order = this.#order && await applyCodes(this.#order);
+            if (order && !this.#pending) this.setOrder(order);
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            if (error.rule !== "codes") this.#on.rejected(error);
         }
     }
 

@@ -6,6 +6,8 @@ import { money } from "../../shared/money.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
+import { createCodeField, hasPendingCode } from "../codes.js";
+import { createForm, fetchForms } from "../forms.js";
 import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
 import { categoryName, describeSeat, availableCount, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
@@ -90,8 +92,9 @@ class EventPage {
     #lastAnnouncement = "";
     #refreshTimer = 0;
 
-    /** @param {string} id @param {ShopEvent} event @param {Layout} layout @param {Record<string, string>} taken */
-    constructor(id, event, layout, taken) {
+    /** @param {string} id @param {ShopEvent} event @param {Layout} layout @param {Record<string, string>} taken
+     * @param {HTMLElement[]} forms The forms of the venue's guest commands. */
+    constructor(id, event, layout, taken, forms) {
         this.id = id;
         this.event = event;
         this.layout = layout;
@@ -115,7 +118,11 @@ class EventPage {
                 legend(event, this.categories, accessible), this.mapBox),
             h("div", { class: "side stack" }, this.hasEnded && h("p", { class: "note" }, translate("over-text")),
                 this.#expiredNote,
-                this.panel.element, this.areaFields, this.finder, this.#waitingSlot));
+                this.panel.element, this.areaFields, this.finder, this.#waitingSlot,
+                !this.hasEnded && createCodeField(() => {
+                    this.#moveNotice(this.mapBox);
+                    return this.basket.applyCodes();
+                }), forms));
         this.#showAreaCounts();
     }
 
@@ -317,14 +324,16 @@ function refreshWhenVisible(basket) {
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
-    /** @type {[ShopEvent, Layout, any, import("../what.js").Order[]]} */
-    const [event, layout, seats, orders] = await Promise.all([request("GET", path), request("GET", `${path}/layout`),
-        request("GET", `${path}/seats`), request("GET", "/shop/orders").catch(() => [])]);
+    /** @type {[ShopEvent, Layout, any, import("../what.js").Order[], import("../forms.js").Form[]]} */
+    const [event, layout, seats, orders, forms] = await Promise.all([request("GET", path), request("GET", `${path}/layout`),
+        request("GET", `${path}/seats`), request("GET", "/shop/orders").catch(() => []), fetchForms(id)]);
     document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
-    const page = new EventPage(id, event, layout, seats.taken);
+    const page = new EventPage(id, event, layout, seats.taken,
+        forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })));
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() });
     fill(main, page.element);
     page.basket.setOrder(orders.find((order) => isHeld(order) && order.seats.some((place) => place.event === id)) ?? null);
     refreshWhenVisible(page.basket);
+    if (hasPendingCode()) await page.basket.applyCodes();
 }

@@ -5,6 +5,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { browserStore } from "../../shared/storage.js";
 import { categoryName } from "../what.js";
+import { requestSeats } from "./basket.js";
 import { stepper } from "./finder.js";
 import { errorMessage } from "./notice.js";
 
@@ -31,7 +32,7 @@ export function createWaiting(event, categories, offered) {
      * @param {{ count: number, category?: string }} criteria */
     async function join(criteria) {
         try {
-            const response = await request("POST", "/shop/wait", { event, ...criteria });
+            const response = await requestSeats("wait", { event, ...criteria });
             saveRequest(event, response.place ? criteria : null);
             if (response.order) return offered(response);
             if (!response.place) return showForm();

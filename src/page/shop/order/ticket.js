@@ -30,8 +30,9 @@ function linkBox() {
         h("div", { class: "copy" }, field, copy));
 }
 
-/** @param {HTMLElement} main @param {import("../what.js").Order} order @param {import("../what.js").ShopEvent} event */
-export async function showTicket(main, order, event) {
+/** @param {HTMLElement} main @param {import("../what.js").Order} order @param {import("../what.js").ShopEvent} event
+ * @param {HTMLElement[]} forms The forms of the venue's guest commands for this order. */
+export async function showTicket(main, order, event, forms) {
     const holder = order.metadata?.name;
     const code = h("img", { class: "code", src: publicPath(`/shop/orders/${encodeURIComponent(order.order)}/ticket.svg`),
         width: 200, height: 200, alt: translate("code-alt", { order: order.order }) });
@@ -51,5 +52,5 @@ export async function showTicket(main, order, event) {
             onclick: () => print() }, translate("print")),
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))),
         order.mine && h("div", { class: "below" }, linkBox(), h("section", { class: "card stack" },
-            h("h2", null, translate("paid-for")), receipt(order)))));
+            h("h2", null, translate("paid-for")), receipt(order))), forms));
 }

@@ -4,6 +4,7 @@ import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { runCommand, fetchEvent } from "../data/ask.js";
 import { countOf, emailOf, nameOf, placeName, placesOf, plural, shortTime, STATUS, titleOf } from "../data/words.js";
+import { answerList } from "../parts/answers.js";
 import { staffUrl } from "../parts/go.js";
 import { runAction, confirmDialog } from "../parts/problem.js";
 import { priceLines } from "./sale_panel.js";
@@ -130,7 +131,7 @@ export function orderPanel(desk, task) {
     h("p", { class: "places" }, eventPlaces.map((place) => h("span", { class: seats.includes(place.seat) ? "place on"
         : "place" }, placeName(place)))),
     eventPlaces.length > 1 && live && h("p", { class: "small soft" }, "To change only some seats, select them on the map."),
-    otherEvents.length > 0 && otherEventsNote(otherEvents),
+    otherEvents.length > 0 && otherEventsNote(otherEvents), answerList(order, event),
     order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
         h("p", { class: "sum" }, money(order.price, order.currency))),
     errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}));

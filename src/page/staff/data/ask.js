@@ -7,7 +7,8 @@ import { request, readPages } from "../../shared/api.js";
 /** @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
  *   text?: string, refundable?: boolean, included?: number }} Line */
 /** @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
- *   price: number, currency: string|null, metadata: any, index?: number }} Order */
+ *   price: number, currency: string|null, metadata: any, index?: number,
+ *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */
 /** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
 /** @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,
  *   chart: string, currency: string|null, ruleset: string|null, categories?: string[],

@@ -1,0 +1,98 @@
+/* The buyer's presale and discount codes. They come from the code field or from `?code=` in a link. They are kept for this tab,
+ * and sent with every request for seats, because a code may start to apply when the selection changes. */
+import { fill, h } from "../shared/dom.js";
+import { tabStore } from "../shared/storage.js";
+import { translate } from "../shared/text.js";
+
+/** What the node last reported about a code. It has not evaluated a "pending" one.
+ * @typedef {"pending"|"applied"|"ignored"} State */
+
+const STORAGE_KEY = "usher-codes";
+
+/** @type {Map<string, State>} */
+const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
+/** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
+let render = () => {};
+
+/** @param {string} [failure] */
+function changed(failure) {
+    tabStore.setItem(STORAGE_KEY, JSON.stringify([...codes]));
+    render(failure);
+}
+
+/** Removes the codes that have had no effect so far. */
+function dropUnapplied() {
+    for (const [code, state] of codes) if (state !== "applied") codes.delete(code);
+}
+
+/** Adopts the codes in the page's URL, and removes them from the address bar. */
+export function adoptLinkedCodes() {
+    const url = new URL(location.href), linked = url.searchParams.getAll("code").map((code) => code.trim()).filter(Boolean);
+    if (linked.length === 0) return;
+    dropUnapplied();
+    for (const code of linked) codes.set(code, "pending");
+    url.searchParams.delete("code");
+    history.replaceState(null, "", url);
+    changed();
+}
+
+/** Returns the `code` argument for a request, as an object to spread. */
+export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } : {};
+
+/** Returns whether the node has not evaluated one of the codes yet. */
+export const hasPendingCode = () => [...codes.values()].includes("pending");
+
+/** Forgets all codes, for example after a booking has used them. */
+export function clearCodes() {
+    codes.clear();
+    changed();
+}
+
+/** Records which codes had an effect on a request, and returns its response.
+ * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
+export function recordCodes(response) {
+    for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");
+    for (const code of response.codes_ignored ?? []) if (codes.has(code)) codes.set(code, "ignored");
+    changed();
+    return response;
+}
+
+/** Updates the codes after a request with them was rejected. @param {import("../shared/api.js").Problem} problem */
+export function recordRejection(problem) {
+    if (problem.rule === "window") recordCodes({ codes_ignored: [...codes.keys()] }); // No code opens this sale.
+    if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
+    // The code would make every further request fail.
+    if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
+    changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
+}
+
+/** Creates the code field. `apply` is called after the buyer has entered a code, and sends it if there is an order.
+ * @param {() => Promise<void>} apply */
+export function createCodeField(apply) {
+    const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",
+        maxlength: 128 });
+    const status = h("div", { role: "status", class: "small" });
+    /** @param {SubmitEvent} submitted */
+    async function submit(submitted) {
+        submitted.preventDefault();
+        if (!input.value.trim()) return input.focus();
+        dropUnapplied();
+        codes.set(input.value.trim(), "pending");
+        input.value = "";
+        changed();
+        await apply();
+    }
+    let shown = "";
+    render = (failure) => {
+        const lines = [...codes].map(([code, state]) => [state, translate(`code-is-${state}`, { code })]);
+        if (failure) lines.push(["ignored", failure]);
+        if (shown === JSON.stringify(lines)) return; // Screen readers would repeat unchanged text.
+        shown = JSON.stringify(lines);
+        fill(status, lines.map(([state, text]) => h("p", { class: `code-${state}` }, text)));
+    };
+    render();
+    return h("div", { class: "code-field no-print" },
+        h("details", null, h("summary", null, translate("have-code")),
+            h("form", { onsubmit: submit }, h("label", { for: "code-input", class: "unseen" }, translate("code")),
+                h("div", { class: "copy" }, input, h("button", null, translate("apply-code"))))), status);
+}

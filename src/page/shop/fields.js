@@ -1,0 +1,147 @@
+/* Form fields with validation: the buyer's contact details, and the questions and arguments that a venue declares. */
+import { EXPONENTS } from "../shared/currencies.js";
+import { h, setAttribute } from "../shared/dom.js";
+import { money } from "../shared/money.js";
+import { tabStore } from "../shared/storage.js";
+import { language, locale, localized, translate } from "../shared/text.js";
+
+/** @typedef {import("../shared/text.js").Label} Label */
+/** @typedef {string|number|boolean|null} Answer */
+/** A question, or an argument of a guest command.
+ * @typedef {{ name: string, type: "text"|"choice"|"amount"|"date"|"checkbox"|"number", per?: "order"|"ticket", label: Label,
+ *   help?: Label, required: boolean, default?: Answer, choices?: { value: string, label: Label }[],
+ *   min?: any, max?: any }} Question */
+/** @typedef {HTMLInputElement|HTMLSelectElement} Input */
+/** The input for one type of question. `read` returns null if it is empty, and undefined if it is invalid.
+ * @typedef {{ input: Input, read(): Answer|undefined, fault: string }} Control */
+
+const CONTACT_KEY = "usher-contact"; // The sessionStorage key for the partly filled form.
+let fieldCount = 0;
+
+/** Returns a hidden element for a field's error message, with a unique ID. */
+const createErrorSlot = () => h("span", { class: "fault", id: `fault-${++fieldCount}`, hidden: true });
+
+/** Shows a field's error message, or clears it if `message` is empty. Returns the input if there is a message.
+ * @param {Input} input @param {HTMLElement} errorSlot @param {string} message */
+function showFault(input, errorSlot, message) {
+    setAttribute(input, "aria-invalid", message ? "true" : null);
+    errorSlot.textContent = message;
+    errorSlot.hidden = !message;
+    return message ? input : null;
+}
+
+/** Creates a required contact field. @param {string} name @param {Record<string, any>} attributes */
+function contactField(name, attributes) {
+    const errorSlot = createErrorSlot();
+    const input = h("input", { name, required: true, "aria-describedby": errorSlot.id, ...attributes });
+    const validate = () => showFault(input, errorSlot,
+        input.checkValidity() && input.value.trim() ? "" : translate(`${name}-fault`));
+    return { input, errorSlot, validate };
+}
+
+/** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
+ * @param {string} consentText */
+export function contactFields(consentText) {
+    const saved = JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}");
+    const name = contactField("name", { autocomplete: "name", maxlength: 200, value: saved.name ?? "" });
+    const email = contactField("email", { type: "email", autocomplete: "email", maxlength: 254, value: saved.email ?? "" });
+    const consent = contactField("consent", { type: "checkbox" });
+    return {
+        details: [name, email].map(({ input, errorSlot }) =>
+            h("label", null, translate(`contact-${input.name}`), input, errorSlot)),
+        consent: h("label", { class: "choice" }, consent.input, h("span", null, consentText, consent.errorSlot)),
+        focus: () => name.input.focus({ preventScroll: true }),
+        save: () => tabStore.setItem(CONTACT_KEY, JSON.stringify({ name: name.input.value, email: email.input.value })),
+        validate: () => [name, email, consent].forEach((field) => field.validate()),
+        read: () => ({ name: name.input.value.trim(), email: email.input.value.trim(), consent: true, language: language() }),
+    };
+}
+
+/** Moves the focus to a form's first invalid field. Returns false if it has none. @param {HTMLElement} form */
+export function focusInvalid(form) {
+    const invalid = form.querySelector("[aria-invalid=true]");
+    if (invalid instanceof HTMLElement) invalid.focus();
+    return invalid !== null;
+}
+
+/** Returns the control for an amount, which buyers type in major units with a point or a comma.
+ * @param {Question} question @param {Answer} value @param {string|null} currency @returns {Control} */
+function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, currency) {
+    const digits = currency ? EXPONENTS[currency] ?? 2 : 0;
+    const format = new Intl.NumberFormat(locale(), { minimumFractionDigits: digits, useGrouping: false,
+        numberingSystem: "latn" });
+    const input = h("input", { inputmode: "decimal", autocomplete: "off",
+        value: value === null ? "" : format.format(Number(value) / 10 ** digits) });
+    return {
+        input,
+        get fault() {
+            const typed = parse();
+            if (typed === undefined || typed === null) return translate("amount-fault", { example: format.format(15) });
+            return translate(typed < min ? "amount-low" : "amount-high", { amount: money(typed < min ? min : max, currency) });
+        },
+        read() {
+            const typed = parse();
+            return typeof typed === "number" && (typed < min || typed > max) ? undefined : typed;
+        },
+    };
+    function parse() {
+        if (!input.value.trim()) return null;
+        const [, whole, fraction = ""] = /^(\d{1,12})(?:[.,](\d*))?$/.exec(input.value.trim()) ?? [];
+        return whole && fraction.length <= digits ? Number(whole + fraction.padEnd(digits, "0")) : undefined;
+    }
+}
+
+/** Returns the control for a question. @param {Question} question @param {Answer} value @param {string|null} currency
+ * @returns {Control} */
+function createControl(question, value, currency) {
+    const { type, min, max } = question;
+    if (type === "amount") return amountControl(question, value, currency);
+    if (type === "checkbox") {
+        const input = h("input", { type, checked: value === true });
+        return { input, read: () => input.checked, fault: "" };
+    }
+    if (type === "choice") {
+        const input = h("select", null, h("option", { value: "" }, translate("choose")), question.choices?.map((choice) =>
+            h("option", { value: choice.value, selected: choice.value === value }, localized(choice.label))));
+        return { input, read: () => input.value || null, fault: "" };
+    }
+    const input = h("input", { type, value: value ?? "", ...type === "text" ? { maxlength: max } : { min, max } });
+    const day = (/** @type {string} */ date) => new Date(date).toLocaleDateString(locale(), { timeZone: "UTC" });
+    return {
+        input,
+        get fault() {
+            if (input.validity.rangeUnderflow) return translate("date-early", { date: day(min) });
+            return input.validity.rangeOverflow ? translate("date-late", { date: day(max) }) : translate(`${type}-fault`);
+        },
+        read() {
+            if (!input.validity.valid && !input.validity.valueMissing || input.validity.badInput) return undefined;
+            return input.value.trim() ? type === "number" ? Number(input.value) : input.value.trim() : null;
+        },
+    };
+}
+
+/** Creates the labelled field for a question.
+ * @param {Question} question @param {Answer|undefined} stored The earlier answer, if any. @param {string|null} currency */
+export function questionField(question, stored, currency) {
+    const control = createControl(question, stored ?? question.default ?? null, currency), { input } = control;
+    const errorSlot = createErrorSlot(), checkbox = question.type === "checkbox";
+    const help = question.help ? h("span", { class: "soft small help", id: `${errorSlot.id}-help` }, localized(question.help))
+        : null;
+    const note = [question.type === "amount" && currency, !question.required && !checkbox && translate("optional")]
+        .filter(Boolean).join(", ");
+    const text = h("span", null, h("bdi", null, localized(question.label)), note && h("span", { class: "soft" }, ` (${note})`));
+    input.name = question.name;
+    input.required = question.required;
+    input.setAttribute("aria-describedby", [help?.id, errorSlot.id].filter(Boolean).join(" "));
+    return {
+        name: question.name, input, read: () => control.read(),
+        element: h("div", { class: "question" },
+            checkbox ? h("label", { class: "choice" }, input, text) : h("label", null, text, input), help, errorSlot),
+        /** Shows or clears the field's error. A missing answer is an error only if `final` is true. @param {boolean} final */
+        validate(final) {
+            const value = control.read(), missing = question.required && (value === null || value === false);
+            showFault(input, errorSlot, value === undefined ? control.fault
+                : missing && final ? translate(checkbox ? "checkbox-fault" : "required-fault") : "");
+        },
+    };
+}

@@ -1,0 +1,71 @@
+/* Forms for the commands that a venue lets guests run, on an event's page or on their own order. */
+import { Problem, request } from "../shared/api.js";
+import { announce, fill, h } from "../shared/dom.js";
+import { localized, translate } from "../shared/text.js";
+import { errorMessage } from "./event/notice.js";
+import { contactFields, focusInvalid, questionField } from "./fields.js";
+
+/** @typedef {import("../shared/text.js").Label} Label */
+/** An element of the response of `guest-forms`. `values` has the arguments that the page sends without asking.
+ * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
+ *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
+/** `done` is called with the confirmation text after a command has succeeded. Without it, the form shows that text itself.
+ * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
+
+/** Fetches the forms for an event's page, or for the page of the guest's order. The page works without them.
+ * @param {string} event @param {string} [order] @returns {Promise<Form[]>} */
+export function fetchForms(event, order) {
+    return request("GET", `/shop/usher:guest-forms?${new URLSearchParams({ event, ...order && { order } })}`)
+        .catch(() => []);
+}
+
+/** Returns why a command failed. The venue's command wrote its messages for guests. @param {Problem} problem */
+function failureText(problem) {
+    const own = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
+    return own && problem.detail ? problem.detail : errorMessage(problem, (label) => label);
+}
+
+/** Creates the section with a command's form. @param {Form} definition @param {Options} options */
+export function createForm(definition, { venue, currency, done }) {
+    const fields = definition.fields.map((question) => questionField(question, undefined, currency));
+    const contact = definition.contact
+        ? contactFields(translate("form-consent", { theatre: venue || translate("the-theatre") })) : null;
+    const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
+    const title = h("h2", { id: `form-${definition.route}` }, h("bdi", null, localized(definition.title)));
+    let busy = false;
+
+    /** @param {string} text */
+    function showDone(text) {
+        const note = h("p", { class: "done", tabindex: -1 }, text);
+        fill(form, title, note);
+        note.focus();
+        announce(text);
+    }
+    /** @param {SubmitEvent} submitted */
+    async function submit(submitted) {
+        submitted.preventDefault();
+        for (const field of fields) field.validate(true);
+        contact?.validate();
+        if (focusInvalid(form) || busy) return;
+        busy = true;
+        errorNote.hidden = true;
+        try {
+            const values = fields.map((field) => [field.name, field.read()]).filter(([, value]) => value !== null);
+            const response = await request("POST", `/shop/${definition.route}`,
+                { ...definition.values, ...Object.fromEntries(values), ...contact && { contact: contact.read() } });
+            const text = localized(response?.message ?? definition.done ?? translate("form-done"));
+            await (done ?? showDone)(text);
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            errorNote.textContent = failureText(error);
+            errorNote.hidden = false;
+        }
+        busy = false;
+    }
+    const form = h("form", { class: "guest-form stack no-print", "aria-labelledby": title.id, novalidate: true,
+        onsubmit: submit, oninput: contact?.save },
+    title, definition.text && h("p", { class: "soft" }, localized(definition.text)),
+    fields.map((field) => field.element), contact?.details, contact?.consent, errorNote,
+    h("button", { class: "primary" }, localized(definition.button ?? translate("form-send"))));
+    return form;
+}

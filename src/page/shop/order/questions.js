@@ -1,0 +1,47 @@
+/* The venue's questions at the checkout: those about the order, and a group of questions for each ticket. */
+import { request } from "../../shared/api.js";
+import { h } from "../../shared/dom.js";
+import { translate } from "../../shared/text.js";
+import { questionField } from "../fields.js";
+import { typeName } from "../what.js";
+
+/** @typedef {import("../fields.js").Question} Question */
+/** @typedef {import("../what.js").Order} Order */
+/** @typedef {ReturnType<typeof questionField>} Field */
+
+/** Fetches the questions of each event of an order. @param {Order} order @returns {Promise<Map<string, Question[]>>} */
+export async function fetchQuestions(order) {
+    const events = [...new Set(order.seats.map((place) => place.event))];
+    const lists = await Promise.all(events.map((event) =>
+        request("GET", `/shop/usher:questions?event=${encodeURIComponent(event)}`)));
+    return new Map(events.map((event, i) => [event, lists[i]]));
+}
+
+/** Returns the valid answers of some fields. An empty field is null, which removes its earlier answer. @param {Field[]} fields */
+const answersOf = (fields) => Object.fromEntries(fields.map((field) => [field.name, field.read()]));
+
+/** Creates the fields for an order's questions. Returns null if it has none.
+ * @param {Order} order @param {Map<string, Question[]>} questions */
+export function createQuestions(order, questions) {
+    const all = [...questions.values()].flat().filter((one) => one.per === "order");
+    const orderFields = all.filter((one, i) => all.findIndex((other) => other.name === one.name) === i)
+        .map((question) => questionField(question, order.answers?.[question.name], order.currency));
+    const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place)).map((place, i) => ({
+        title: translate("ticket-number", { number: i + 1, seat: [place.seat, place.type && typeName(place.type)]
+            .filter(Boolean).join(", ") }),
+        fields: (questions.get(place.event) ?? []).filter((one) => one.per === "ticket")
+            .map((question) => questionField(question, order.ticket_answers?.[i]?.[question.name], order.currency)),
+    }));
+    const fields = [...orderFields, ...tickets.flatMap((ticket) => ticket.fields)];
+    if (fields.length === 0) return null;
+    for (const field of fields) field.input.addEventListener("change", () => field.validate(false));
+    return {
+        element: h("div", { class: "stack" }, orderFields.map((field) => field.element),
+            tickets.map((ticket) => ticket.fields.length > 0 && h("fieldset", { class: "stack ticket-questions" },
+                h("legend", null, ticket.title), ticket.fields.map((field) => field.element)))),
+        validate: () => fields.forEach((field) => field.validate(true)),
+        /** Returns the value for the `answers` argument. */
+        read: () => ({ ...answersOf(orderFields),
+            ...fields.length > orderFields.length && { tickets: tickets.map((ticket) => answersOf(ticket.fields)) } }),
+    };
+}

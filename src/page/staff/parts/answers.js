@@ -1,0 +1,34 @@
+/* The buyer's answers to the venue's questions, for the order panel. */
+import { fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { localized } from "../../shared/text.js";
+import { runCommand } from "../data/ask.js";
+
+/** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../../shop/fields.js").Question} Question */
+
+/** Formats an answer. `question` is undefined if the policy no longer asks it.
+ * @param {any} value @param {Question|undefined} question @param {string|null} currency */
+function answerText(value, question, currency) {
+    if (typeof value === "boolean") return value ? "Yes" : "No";
+    if (question?.type === "amount") return money(value, currency);
+    return localized(question?.choices?.find((choice) => choice.value === value)?.label ?? String(value));
+}
+
+/** Returns the list of an order's answers, or null if it has none. It shows the questions' names until their labels have loaded.
+ * @param {Order} order @param {string} event */
+export function answerList(order, event) {
+    const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));
+    const rows = [order.answers, ...order.ticket_answers ?? []].flatMap((answers, i) => Object.entries(answers ?? {})
+        .map(([name, value]) => ({ name, value, prefix: i > 0 ? `Ticket ${i} (${tickets[i - 1]?.seat}): ` : "" })));
+    if (rows.length === 0) return null;
+    const list = h("dl", { class: "answers" });
+    const draw = (/** @type {Question[]} */ questions) => fill(list, rows.flatMap(({ name, value, prefix }) => {
+        const question = questions.find((one) => one.name === name);
+        return [h("dt", { class: "small soft" }, prefix, h("bdi", null, localized(question?.label ?? name))),
+            h("dd", null, h("bdi", null, answerText(value, question, order.currency)))];
+    }));
+    draw([]);
+    void runCommand("usher:questions", { event }).then(draw, () => {});
+    return list;
+}
