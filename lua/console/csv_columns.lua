@@ -11,7 +11,7 @@ local function layout(names, key)
 end
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
-local LATER_ORDER_NAMES = " price_decimal contact answers ticket_answers"
+local LATER_ORDER_NAMES = " price_decimal contact answers ticket_answers paid balance refund_owed"
 local EVENT_NAMES = "event status chart area_counts attributes currency ruleset counts starts_at time_zone"
     .. " utc_offset_ms"
 local CHART_NAMES = "chart seats areas categories rows"
@@ -29,6 +29,8 @@ local LOG = layout "index term time user what kind request effects"
 --- The layouts of each command. The first one that matches applies, and the first of all applies to an empty list.
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
+    ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"
+        .. " other_order sold lines paid refund_owed recorded_at") },
     events = { EVENTS },
     event = { layout(EVENT_NAMES .. " index seats categories areas", "counts") },
     ["remove-event"] = { layout("event index removed cancelled next", "removed") },
@@ -63,6 +65,7 @@ local LAYOUTS = {
 }
 for names, shared in pairs {
     ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,
+    ["pay refund"] = ORDER,
     ["add-event set-event open-event close-event"] = EVENT,
     ["block unblock"] = layout "event status seats index reason",
     ["get set"] = layout("index key value", "key"),

@@ -76,6 +76,13 @@ describe("the examples of commands", function()
     local PREPARE = {
         admit = function(words) must("confirm", words["7H2K"]) end,
         swap = function(words) must("confirm", words["7H2K"], words["9X3M"]) end,
+        pay = function(words)
+            words["7H2K"] = must("book", "1", "ann", "B9", "--set-price", "2500", "--unpaid").order
+        end,
+        refund = function(words)
+            words["7H2K"] = must("book", "1", "ann", "B9", "--set-price", "2500", "--method", "card").order
+            must("cancel", words["7H2K"])
+        end,
         admissions = function() must("admit", must("book", "1", "ann", "A1").order) end,
         ["cancel-seat"] = function() must("book", "1", "ann", "A1") end,
         forget = function() must("book", "1", "ann", "A1") end,

@@ -14,6 +14,7 @@ local SCENES = {
     { "counter", "blocks", "block and unblock seats, and report a selected seat that was sold elsewhere" },
     { "door", "scans", "accept input from a handheld scanner and explain rejected tickets" },
     { "door", "finds", "find an order by name, email address, customer, seat, ID and QR code" },
+    { "payments", "collects", "collect a balance and record a refund" },
     { "papers", "names", "keep names as plain text on the page, on tickets and in CSV files" },
     { "papers", "list", "print the door list" },
     { "plans", "json", "preview a JSON plan and create an event from an existing chart" },

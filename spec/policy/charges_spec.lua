@@ -58,8 +58,8 @@ describe("charges", function()
         h:grants("swap $o B2 $p B1")
         assert.equal(5650, h:order("o").price)
         local orders = h:grants("split $o LAWN*1").orders
-        assert.same({ 4500, 1350 }, { orders[1].price, orders[2].price })
-        assert.same({ "Booking fee 1*150=150 kept", "Service 1*200=200", "VAT 7 %, included 1*0=0 of it 88" },
+        assert.same({ 4500, 1150 }, { orders[1].price, orders[2].price })
+        assert.same({ "Booking fee 1*150=150 kept", "VAT 7 %, included 1*0=0 of it 75" },
             bill(orders[2]))
         h:grants("cancel $o LAWN*1", { price = 3350 })
         assert.truthy(h.store:check())
@@ -190,16 +190,20 @@ describe("random customers with charges", function()
         return #order.seats >= 3 and sum - half_up(sum, 12500, 100000) or sum
     end
 
-    it("always pay what their party would pay in one purchase", function()
-        local paid = 0
+    it("always pay what their party would pay in one purchase, unless they split it", function()
+        local paid, divided = 0, {}
         test.property { policy = PARTY, charts = { house = PLAN }, steps = 6000, length = 120,
-            events = { "1", ["2"] = { rules = "gala" } }, holds = function(h)
+            events = { "1", ["2"] = { rules = "gala" } }, holds = function(h, step)
                 for _, order in ipairs(h:orders { status = "live" }) do
                     local events, lines = {}, 0
                     for _, place in ipairs(order.seats) do events[place.event] = true end
                     for _, line in ipairs(order.lines) do lines = lines + line.total end
                     if lines ~= order.price then return false, ("%s: %d by its lines"):format(order.order, lines) end
-                    if not (events["1"] and events["2"]) then
+                    local mixed = events["1"] and events["2"]
+                    if step.line[1] == "split" and (mixed or order.price ~= price_of(h, order)) then
+                        divided[order.order] = h.named -- This table is replaced when the house is reset.
+                    end
+                    if not mixed and divided[order.order] ~= h.named then
                         local party = price_of(h, order)
                         paid = paid + 1
                         if order.price ~= party then

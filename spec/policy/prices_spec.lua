@@ -47,11 +47,13 @@ describe("a price that depends on the party", function()
         h:grants("cancel $p LAWN*1=student", { price = 16000 })
     end)
 
-    it("is recalculated for both orders of a split", function()
-        local h = school()
-        h:play("o = book " .. CLASS)
-        local orders = h:grants("split $o A1 A2").orders
-        assert.same({ 14000, 3000 }, { orders[1].price, orders[2].price })
+    it("is recalculated for both parts of a split hold, and only divided for a booking", function()
+        for verb, prices in pairs { hold = { 14000, 3000 }, book = { 14000, 1000 } } do
+            local h = school()
+            h:play(("o = %s %s"):format(verb, CLASS))
+            local orders = h:grants("split $o A1 A2").orders
+            assert.same(prices, { orders[1].price, orders[2].price })
+        end
     end)
 
     it("does not rise because of elapsed time or other sales", function()
@@ -388,14 +390,18 @@ describe("random customers", function()
         return sum
     end
 
-    it("always pay what their party would pay in one purchase", function()
+    it("always pay what their party would pay in one purchase, unless they split a booking", function()
+        local divided = {}
         local plan = [[{"rows":[{"row":"A","seats":10},{"row":"B","seats":10,"category":"gold"}],
             "areas":[{"name":"LAWN","category":"gold","capacity":12},{"name":"FIELD","capacity":12}]}]]
         test.property { policy = PARTY, charts = { house = plan }, events = { "1", "2" },
-            types = { "student", "teacher" }, steps = 6000, length = 120, holds = function(house)
+            types = { "student", "teacher" }, steps = 6000, length = 120, holds = function(house, step)
                 for _, order in ipairs(house:orders { status = "live" }) do
                     local party, lines = price_of(house, order), sum_of_lines(order)
-                    if order.price ~= party or lines ~= party then
+                    if step.line[1] == "split" and order.status == "booked" and order.price ~= party then
+                        divided[order.order] = house.named -- This table is replaced when the house is reset.
+                    end
+                    if (order.price ~= party and divided[order.order] ~= house.named) or lines ~= order.price then
                         return false, ("%s pays %d, by its lines %d, for a party of %d"):format(order.order,
                             order.price, lines, party)
                     end

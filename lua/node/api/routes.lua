@@ -111,6 +111,9 @@ local webhooks = {
     { "order.served", "WebhookOrder", "A customer on the waiting list received a hold" },
     { "ticket.admitted", "WebhookAdmission", "Tickets were checked in, or a check-in was undone" },
     { "event.changed", "Event|EventRemoved", "An event was added, changed, opened, closed or removed" },
+    { "payment.received", "LedgerEntry", "A payment was recorded" },
+    { "refund.owed", "LedgerEntry", "A refund became due" },
+    { "refund.made", "LedgerEntry", "A refund was recorded as made" },
     { "missed", "WebhookMissed", "Messages were dropped" },
     { "test", "WebhookPing", "An operator ran `webhooks --test`" },
 }

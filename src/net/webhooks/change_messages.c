@@ -13,6 +13,7 @@
 #include "base/json_find.h"
 #include "net/webhooks/order_acts.h"
 #include "policy/response/response_json.h"
+#include "store/ledger/ledger.h"
 
 static const char *const words[] = {
 #define X(name, word, type) word,
@@ -61,6 +62,7 @@ struct message_builder {
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
+    uint32_t ledger_first, ledger_count; /* the ledger entries that this log entry adds */
     struct buf removed;   /* length-prefixed IDs of removed events, whose messages come last */
     struct buf offers;    /* length-prefixed IDs of the holds that a waiting list offered */
     struct buf check_ins; /* length-prefixed JSON objects, whose messages follow those of orders */
@@ -146,7 +148,7 @@ static void write_order(struct message_builder *t, int kind, const struct order 
     struct buf *b = &t->body, *freed = &t->change.freed;
     buf_clear(b);
     put_head(b, types[kind], t->time_ms);
-    render_order_unclosed(b, t->store, o, t->index);
+    render_order_as_of(b, t->store, o, t->index, t->ledger_first + t->ledger_count - 1);
     if (order_live(o) && kind != MESSAGE_MOVED && freed->len > 0) {
         buf_put_str(b, ",\"freed\":[");
         buf_put(b, freed->data, freed->len);
@@ -209,6 +211,29 @@ static void on_change(void *arg, const struct change *c)
     if (c->order != NULL && c->count > 0 && c->to == SEAT_FREE && order_live(c->order)) {
         put_freed(&o->freed, c);
     }
+}
+
+/* ---- Payments and refunds -------------------------------------------------------------------- */
+
+/* Emits a message for a payment or refund. A backdated payment, which comes from an import or from
+ * an order of an older version, is not news and gets none. */
+static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
+{
+    struct ledger_entry entry;
+    ledger_read(t->store, serial, &entry);
+    int kind = entry.kind == LEDGER_PAYMENT       ? MESSAGE_PAYMENT
+               : entry.kind == LEDGER_REFUND_OWED ? MESSAGE_REFUND_OWED
+               : entry.kind == LEDGER_REFUND      ? MESSAGE_REFUND
+                                                  : -1;
+    if (kind >= 0 && is_wanted(t, kind) && entry.time_ms == entry.recorded_ms) {
+        const struct event *ev = store_event(t->store, entry.event);
+        buf_clear(&t->body);
+        put_head(&t->body, types[kind], t->time_ms);
+        render_ledger_entry(&t->body, t->store, serial);
+        buf_put_u8(&t->body, '}');
+        emit_message(t, kind, ev != NULL ? ev->number : 0);
+    }
+    t->number++;
 }
 
 /* ---- Events ---------------------------------------------------------------------------------- */
@@ -293,6 +318,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
         return true; /* not a store entry */
     }
     t.time_ms = head.time_ms;
+    t.ledger_first = ledger_committing(s, &t.ledger_count);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
         read_effects(&t, tx.effects, &scratch);
     }
@@ -305,6 +331,9 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     reader_init(&r, t.removed.data, t.removed.len);
     while (reader_left(&r) > 0) {
         emit_event(&t, reader_bytes(&r));
+    }
+    for (uint32_t i = 0; i < t.ledger_count; i++) {
+        emit_ledger_entry(&t, t.ledger_first + i);
     }
     bool whole = acts_free(&t.acts);
     t.failed = t.failed || t.removed.failed || t.offers.failed || t.check_ins.failed ||

@@ -21,6 +21,9 @@
     X(MESSAGE_CHANGED, "changed", "order.changed") /* customer, metadata, price, tickets */        \
     X(MESSAGE_SERVED, "served", "order.served")    /* a hold offered by a waiting list */          \
     X(MESSAGE_EVENT, "event", "event.changed")                                                     \
+    X(MESSAGE_PAYMENT, "payment", "payment.received")                                              \
+    X(MESSAGE_REFUND_OWED, "refund_owed", "refund.owed")                                           \
+    X(MESSAGE_REFUND, "refund", "refund.made")                                                     \
     X(MESSAGE_ADMITTED, "admitted", "ticket.admitted")
 
 enum message_kind {

@@ -26,7 +26,6 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "lines?", "SaleLine[]", "The tickets that were sold or cancelled." },
     { "paid", "money", "The order's `paid` after this entry." },
     { "refund_owed", "money", "The order's `refund_owed` after this entry." },
-    { "index?", "integer", "The log index of the state that a webhook message shows." },
 })
 
 object("SaleLine", "A change in the booked tickets of one event, category and ticket type.", {

@@ -11,8 +11,8 @@ import { staffUrl, poll } from "../parts/go.js";
 
 const POLL_MS = 2000, POLLS_PER_REVENUE_UPDATE = 8, REVENUE_SEATS_MAX = 3000;
 
-/** Returns the formatted revenue from an event's bookings. Returns null if it is zero, or if there are too many bookings to
- * fetch.
+/** Returns the formatted revenue from an event's bookings, without open balances. Returns null if it is zero, or if there
+ * are too many bookings to fetch.
  * @param {Event} event */
 async function revenueOf(event) {
     if (totals(event).sold > REVENUE_SEATS_MAX) return null;
@@ -20,8 +20,9 @@ async function revenueOf(event) {
     let sum = 0;
     for (const order of orders) {
         const others = order.seats.some((/** @type {any} */ place) => place.event !== event.event);
-        sum += others ? order.lines.filter((/** @type {any} */ line) => line.event === event.event)
+        const price = others ? order.lines.filter((/** @type {any} */ line) => line.event === event.event)
             .reduce((/** @type {number} */ part, /** @type {any} */ line) => part + line.total, 0) : order.price;
+        sum += order.balance > 0 ? Math.round(price * (1 - order.balance / order.price)) : price;
     }
     return sum > 0 ? money(sum, event.currency) : null;
 }
