@@ -69,7 +69,8 @@ local submodules = {
     ["script/hooks"] = { "script/tasks", "script/jobs" },
     ["script/files"] = { "script/tasks", "script/hooks" },
     ["script/queries"] = { "script/tasks" },
-    ["script/library"] = { "script/tasks", "script/queries", "script/hooks", "script/files" },
+    ["script/plugins"] = { "script/tasks", "script/hooks", "script/files" },
+    ["script/library"] = { "script/plugins", "script/tasks", "script/queries", "script/hooks", "script/files" },
 }
 local has_submodules, dependencies = {}, {}
 for submodule, others in pairs(submodules) do

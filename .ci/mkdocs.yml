@@ -38,6 +38,7 @@ nav:
           - guides/command-line.md
           - guides/console.md
           - guides/scripts.md
+          - guides/plugin-routes.md
           - guides/http.md
           - guides/redis-clients.md
           - guides/webhooks.md

@@ -18,6 +18,8 @@ limits. Policies have a different API, which is described in the [Lua API](lua-a
 
 function M.text()
     local page, items = annotations.page(), annotations.read(SOURCE)
+    for _, item in ipairs(annotations.read "lua/node/plugin_types.lua") do items[#items + 1] = item end
+    page:define(annotations.read "lua/usher/crypto.lua", "libraries.md")
     page:define(annotations.read "lua/usher/types.lua", "lua-api.md")
     page:define(annotations.read "lua/engine/dates.lua", "lua-api.md")
     page:define(items)
@@ -27,7 +29,7 @@ function M.text()
         if item.kind == "section" then
             page:heading(2, item.name)
         else
-            page:item(item, (item.name:gsub("^Context:", "ctx:")))
+            page:item(item, (item.name:gsub("^%a*Context:", "ctx:")))
         end
     end
     return markdown.page(SOURCE, page.blocks)

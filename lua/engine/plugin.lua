@@ -4,6 +4,7 @@ local bundle = require "engine.bundle"
 local did_you_mean = require "engine.did_you_mean"
 local methods = require "engine.plugin_methods"
 local policy = require "engine.policy"
+local routes = require "engine.plugin_routes"
 local settings = require "engine.plugin_settings"
 
 local M = {}
@@ -149,9 +150,9 @@ local SECTIONS = {
     rules = read_rules,
     commands = read_commands,
     jobs = read_jobs,
-    timers = unchanged,
-    routes = unchanged,
     questions = read_questions,
+    timers = routes.read_timers,
+    routes = routes.read_routes,
     page = unchanged,
 }
 
@@ -241,7 +242,7 @@ function M.manifest(definition)
         hooks = sorted_keys(d.hooks), jobs = sorted_keys(d.jobs), timers = sorted_keys(d.timers),
         rules = map(d.rules, function(one) return { name = one.name, on = sorted_keys(one.on) } end),
         routes = map(d.routes, function(one)
-            return { method = one.method or one[1], path = one.path or one[2], access = one.access or "operator" }
+            return { method = one.method, path = one.path, access = one.access }
         end),
         questions = #d.questions,
         page = next(d.page) and d.page or nil,

@@ -463,6 +463,34 @@ end
 --- Loads any built-in module. Built-in commands get it as `node.require`.
 M.require_builtin = require
 
+--- Loads a built-in module for a plugin. Its file also runs in the policy VM, so it may require modules for rules.
+local function require_for_plugin(name)
+    if name:find "^usher%." or name == "engine.cjson" or name == "engine.cjson.safe" then return require(name) end
+    error(("module '%s' is not available to plugins"):format(name), 0)
+end
+
+--- Returns a function that loads a plugin into this VM and registers its jobs and timers.
+---@param installed table The plugin's record, with its files.
+---@param native table From src/script/plugins/plugin_host.c.
+function M.plugin_loader(installed, native)
+    return function()
+        for _, name in ipairs { "rule", "deny" } do native.set_global(name, require("engine.policy")[name]) end
+        local instance = require("node.plugin_host").load(installed, {
+            usher = M.usher, http = M.http, mail = M.mail, now = M.now, sleep = M.sleep, time = M.time, date = M.date,
+            log = function(level, text) host.log(level, native.redact(text)) end,
+            require = require_for_plugin, chunks = native.chunks, secrets = native.secrets, site = native.site,
+        })
+        for name in pairs(instance.definition.jobs) do
+            M.on_job(name, function(job) return instance.run_job(name, job) end)
+        end
+        for name, timer in pairs(instance.definition.timers) do
+            M.every(timer.every, function() instance.run_timer(name) end,
+                { where = "leader", label = ("timer %s/%s"):format(installed.name, name) })
+        end
+        native.loaded(instance)
+    end
+end
+
 local CHECK_STATES = { ok = true, warn = true, error = true }
 
 --- Runs a script's check for `doctor`, and sends its status, text and advice as JSON.

@@ -75,9 +75,10 @@ describe("the shop behind nginx", function()
                 "/dev/null", "-w", "%{http_code}", "--interface", from, "--connect-to", "::127.0.0.1", url .. path })))
         end
         for _, path in ipairs { "/v1/events", "/staff", "/metrics", "/readyz", "/openapi.json", "/tickets/v1/events",
-            "/shop/../v1/events", "/shop/..%2fv1/events", "//v1/events" } do
+            "/shop/../v1/events", "/shop/..%2fv1/events", "//v1/events", "/x/../v1/events" } do
             assert.equal(403, status(path, "127.0.0.1"), path)
         end
+        assert.equal(404, status("/x/none/", "127.0.0.1")) -- It has reached a node.
         assert.same({ 200, 200 }, { status("/v1/events", "127.0.0.9"), status("/staff", "127.0.0.9") })
         play(c, "buyer/proxied", "survives", { env = env, seconds = 240 })
     end)

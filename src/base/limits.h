@@ -206,6 +206,7 @@
 #define PLUGIN_TASKS_MAX          1024
 /* Routes may use only some of the tasks, so that jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
+#define PLUGIN_OUTGOING_CALLS_MAX 64
 /* A larger response of a route must be a stream. */
 #define PLUGIN_RESPONSE_BYTES_MAX (8 * 1024 * 1024)
 /* The budget of one request, job, timer run or node command: about two seconds of computing. */

@@ -62,9 +62,34 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
 
 /* ---- For scripts ----------------------------------------------------------------------------- */
 
+/* Checks the URL against the request's own list of addresses. */
+static int check_own_list(const struct http_call *call, struct error *e)
+{
+    struct allowed_addresses *a = allowed_new();
+    CURLU *url = NULL;
+    const char *ca;
+    int code = a != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    for (const char *const *one = call->only; code == 0 && *one != NULL; one++) {
+        code = allowed_add(a, *one, NULL, e);
+    }
+    code = code != 0 ? code : allowed_find(a, call->url, &url, &ca, e);
+    if (code == 0) {
+        curl_url_cleanup(url);
+    } else if (code == ERR_NOPERM) {
+        error_hint(e,
+                   "add it to `outgoing` in config.lua, and to the plugin's own `outgoing` if it "
+                   "has one; then restart the node");
+    }
+    allowed_free(a);
+    return code;
+}
+
 static int send_request(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
 {
     struct outgoing *o = arg;
+    if (call->only != NULL && check_own_list(call, e) != 0) {
+        return e->code;
+    }
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)

@@ -241,10 +241,15 @@ static void fire_role_hook(void *arg, int role, const char *leader, uint64_t ter
 static void fire_committed_hook(void *arg, uint64_t index, uint64_t term, struct span entry,
                                 bool mine)
 {
+    scripts_update_plugins(arg);
     scripts_committed(arg, index, term, entry, mine);
 }
 
-static void fire_restored_hook(void *arg, struct store *store) { scripts_restored(arg, store); }
+static void fire_restored_hook(void *arg, struct store *store)
+{
+    scripts_update_plugins(arg);
+    scripts_restored(arg, store);
+}
 
 static void fire_policy_hook(void *arg, uint32_t version) { scripts_policy(arg, version); }
 
@@ -321,6 +326,7 @@ static int start_lua(struct node *n, struct error *e)
         .policy = n->policy,
         .files = (const char *const *)config->scripts,
         .config_json = span_make((const char *)config->json.data, config->json.len),
+        .config = config,
         .profile = config->profile,
         .version = n->o->version,
         .dir = n->o->dir,
@@ -421,6 +427,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     const struct node *n = arg;
     machine_vitals(&n->machine, v);
     service_vitals(n->service, v);
+    v->policy_state |= scripts_plugin_flags(n->scripts);
 }
 
 /* Called while a slow policy blocks the event loop, so that the followers still hear from this
@@ -461,6 +468,7 @@ static int start_cluster(struct node *n, struct error *e)
     service_sink(n->service, &sink);
     scripts_attach(n->scripts, &sink, n->cluster);
     scripts_begin(n->scripts);
+    scripts_update_plugins(n->scripts);
     listener_set_cluster(n->listener, n->cluster);
     if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0) {
         log_error("%s", n->failed.message);

@@ -102,6 +102,13 @@ void sandbox_shorten_interval(struct sandbox *sb)
     }
 }
 
+void sandbox_check_soon(struct sandbox *sb)
+{
+    if (sb->running != NULL) {
+        arm_hook(sb, sb->running, 1);
+    }
+}
+
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;

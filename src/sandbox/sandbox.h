@@ -87,6 +87,8 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES]);
 /* Shortens the hook's interval if a newly allocated block requires it. The allocator may call this
  * at any time. */
 void sandbox_shorten_interval(struct sandbox *sb);
+/* Makes the hook check the budget at the next instruction. The allocator may call this too. */
+void sandbox_check_soon(struct sandbox *sb);
 /* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
  * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);

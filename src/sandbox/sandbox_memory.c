@@ -185,6 +185,7 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
         if (more > sb->memory_max || sb->memory_bytes > sb->memory_max - more ||
             nsize > SANDBOX_BLOCK_BYTES_MAX) {
             sb->no_memory = true;
+            sandbox_check_soon(sb); /* Lua now collects all garbage, which can take a while. */
             return NULL;
         }
         sb->spent += more / BYTES_PER_INSTRUCTION;

@@ -24,7 +24,9 @@ struct http_call {
     bool has_body;
     bool deduplicated; /* the receiver detects repeats, so it may be resent whatever its method */
     unsigned timeout_ms;
-    bool own; /* made by the node itself, so it does not count toward the scripts' limit */
+    bool own; /* made by the node or a plugin, so it does not count toward the scripts' limit */
+    /* If not NULL, a NULL-terminated list of addresses of which one must also allow the URL. */
+    const char *const *only;
     /* Called once on the event loop, never before call() has returned. */
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;

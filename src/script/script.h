@@ -12,6 +12,7 @@
 #include "cluster/cluster.h"
 #include "command/request.h"
 
+struct config;
 struct outgoing_sink;
 struct scripts;
 struct task;
@@ -22,6 +23,7 @@ struct scripts_options {
     const struct policy *policy; /* The node's active policy. May be NULL. */
     const char *const *files;    /* The profile's `scripts`, NULL-terminated. May be NULL. */
     struct span config_json;     /* The profile without secrets, as `config` shows it. */
+    const struct config *config; /* For the secrets of plugins. May be NULL; must outlive `out`. */
     const char *profile;
     const char *version;
     const char *dir;           /* The data directory. append() writes to files/ inside it. */
@@ -44,6 +46,16 @@ void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
 void scripts_node_command(void *arg, struct request *r, const struct call *call);
 /* Kills a node command whose client has disconnected. The command still sends a response. */
 void scripts_node_cancel(void *arg, struct request *r);
+
+/* Loads, replaces or stops plugins soon, if the store's plugins have changed. Call it at the start,
+ * after each commit and after a restore. */
+void scripts_update_plugins(struct scripts *s);
+#define PLUGIN_NOT_LOADED   256u
+#define PLUGIN_LACKS_SECRET 512u
+#define PLUGIN_FAILING      1024u
+/* Returns the flags for cluster_vitals.policy_state that describe the routes and timers of plugins.
+ */
+uint64_t scripts_plugin_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
 

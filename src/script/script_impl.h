@@ -49,8 +49,9 @@ struct scripts {
     struct env_timer *tick;   /* Polls for snapshots, saves the cursor and drives scripts_stop(). */
     struct hook_state *hooks; /* hooks/hook_events.c */
     struct queries *queries;  /* queries/queries.c */
-    struct file_queue *out;   /* output_files.c */
-    struct script_file *files; /* files/node_scripts.c */
+    struct plugin_host *plugins; /* plugins/plugin_host.c */
+    struct file_queue *out;      /* output_files.c */
+    struct script_file *files;   /* files/node_scripts.c */
     size_t files_count;
     struct reload *reload; /* files/reload.c */
     struct session *own;   /* The session for reloads on SIGHUP, or NULL until first used. */

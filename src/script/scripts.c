@@ -11,6 +11,7 @@
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/output_files.h"
+#include "script/plugins/plugin_host.h"
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
 
@@ -62,6 +63,7 @@ static void on_tick(void *arg)
 {
     struct scripts *s = arg;
     s->env->ops->timer_start(s->tick, SCRIPTS_TICK_MS);
+    plugin_host_tick(s);
     hooks_tick(s);
     queries_tick(s->queries);
 }
@@ -81,6 +83,8 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->user = (struct policy_user){ .name = span_of("script"), .access = ACCESS_ADMIN };
     s->push_host = script_push_host;
     s->free_handlers = hooks_free_vm;
+    s->free_plugin = plugin_instance_free;
+    s->plugins = plugin_host_new(s, o->config);
     s->hooks = hook_state_new();
     s->queries = queries_new(s);
     s->turn = task_scheduler_timer(s);
@@ -88,8 +92,8 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->tick = s->env->ops->timer_new(s->env, on_tick, s);
     s->out = file_queue_new(s, s->dir, o->file_bytes_max);
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||
-        s->hooks == NULL || s->turn == NULL || s->unthrottle == NULL || s->tick == NULL ||
-        s->out == NULL || s->queries == NULL) {
+        s->hooks == NULL || s->plugins == NULL || s->turn == NULL || s->unthrottle == NULL ||
+        s->tick == NULL || s->out == NULL || s->queries == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     return 0;
@@ -128,6 +132,7 @@ void scripts_free(struct scripts *s)
         scripts_session_free(s->own);
     }
     vm_sweep(s, true);
+    plugin_host_free(s);
     if (s->turn != NULL) {
         s->env->ops->timer_free(s->turn);
     }

@@ -287,6 +287,34 @@ local function check_scripts()
     return row("scripts", "ok", "no script has failed on this node")
 end
 
+--- What each kind of problem with a plugin means: its status, its summary for another node, and the advice.
+local PLUGIN_PROBLEMS = {
+    { kind = "not_loaded", status = "error", summary = "a plugin failed to load",
+        advice = "install a corrected version, or run `usher plugin rollback NAME`" },
+    { kind = "lacks_secret", status = "error", summary = "a plugin lacks a secret",
+        advice = "set plugins.NAME.secrets in the profile and its environment variable, then restart the node" },
+    { kind = "failing", status = "warn", summary = "a route or timer of a plugin has failed",
+        advice = "fix the plugin, or run `usher plugin disable NAME`" },
+}
+
+--- Checks the routes, timers and secrets of plugins. Other nodes report only the kind of a problem.
+local function check_plugin_hosts(members, rows)
+    local problems = node.plugin_problems()
+    for _, known in ipairs(PLUGIN_PROBLEMS) do
+        for _, problem in ipairs(problems) do
+            if problem.kind == known.kind then
+                rows[#rows + 1] = row("plugins", known.status, problem.plugin .. ": " .. problem.text, known.advice)
+            end
+        end
+        for _, member in ipairs(fresh(members)) do
+            if not member.self and member.vitals["plugin_" .. known.kind] then
+                rows[#rows + 1] = row("plugins", known.status, ("on %s, %s"):format(member.address, known.summary),
+                    "`doctor` on that node shows the details")
+            end
+        end
+    end
+end
+
 local BACKUP_DAYS, DAY_MS = 7, 86400000
 
 --- Adds a row with the progress of the migration while orders are stored in the format of an older version.
@@ -356,6 +384,7 @@ return {
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts()
+            check_plugin_hosts(members, rows)
             delivery_checks.add(node, rows)
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)

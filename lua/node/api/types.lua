@@ -14,5 +14,6 @@ require "node.api.types.plugins"
 require "node.api.types.cluster"
 require "node.api.types.interfaces"
 require "node.api.types.jobs"
+require "node.api.types.plugin_data"
 
 return require("node.api.declare").types

@@ -30,6 +30,7 @@ static void on_exchange_cleanup(struct http_exchange *x)
     http_batch_free(x);
     http_stream_free(x);
     http_work_detach(x);
+    plugin_release(x);
     shop_free(x);
 }
 
@@ -44,6 +45,8 @@ static void free_server(struct http *h)
     visitors_free(h->visitors);
     mem_free(h->proxies);
     mem_free(h->throttle);
+    mem_free(h->route_rates);
+    buf_free(&h->route_text);
     buf_free(&h->openapi[0]);
     buf_free(&h->openapi[1]);
     mem_free(h);

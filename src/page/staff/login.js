@@ -63,10 +63,13 @@ async function tryLogin(login) {
 /** @param {User} user */
 const isStaff = (user) => user.access === "operator" || user.access === "admin";
 
+/** Returns the Authorization header of this tab's login, or null. @returns {string|null} */
+export const storedLogin = () => tabStore.getItem(LOGIN_KEY) ?? loadCheckInSession()?.login ?? null;
+
 /** Returns the logged-in user, or null if the visitor does not have staff access.
  * @returns {Promise<User|null>} */
 export async function currentUser() {
-    const login = tabStore.getItem(LOGIN_KEY) ?? loadCheckInSession()?.login ?? null;
+    const login = storedLogin();
     if (login) {
         const user = await tryLogin(login);
         if (typeof user === "object") {

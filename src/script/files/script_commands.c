@@ -1,5 +1,5 @@
-/* Registers and runs node commands, which are command{...} tables in built-in files and node
- * scripts.
+/* Registers and runs node commands, which are command{...} tables in built-in files, node
+ * scripts and plugins.
  *
  * Each VM holds a reference to its definitions and keeps their functions in a table by name. The
  * registry's node commands are rebuilt whenever the set changes. A script may override a built-in
@@ -31,6 +31,9 @@ void command_register(lua_State *L, const char *file)
     }
     vm->defs = defs;
     vm->defs[vm->defs_count++] = def; /* The VM now owns it, so an error below cannot leak it. */
+    if (vm->kind == VM_PLUGIN && (def->plugin = mem_strndup(vm->name, strlen(vm->name))) == NULL) {
+        luaL_error(L, "%s: out of memory", file);
+    }
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->commands);
     push_runtime(L, "functions");
     lua_pushvalue(L, definition);
@@ -62,7 +65,8 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
         struct command_def *def = vm->defs[i];
         const struct command_def *old = registry_find(s->registry, span_of(def->name));
         const struct vm *other = old != NULL ? command_vm(s, old) : NULL;
-        if (other != NULL && other != s->shipped && strcmp(old->name, def->name) == 0) {
+        if (vm->kind == VM_SCRIPT && other != NULL && other != s->shipped &&
+            strcmp(old->name, def->name) == 0) {
             return error_set(e, ERR_CONFLICT, "%s: the command '%s' is already defined by %s",
                              vm->name, def->name, other->name);
         }
@@ -83,6 +87,11 @@ int commands_publish(struct scripts *s, struct error *e)
     for (size_t i = 0; i < s->files_count && code == 0; i++) {
         if (s->files[i].vm != NULL) {
             code = publish_vm(s, s->files[i].vm, e);
+        }
+    }
+    for (const struct vm *vm = s->vms; vm != NULL && code == 0; vm = vm->next) {
+        if (vm->kind == VM_PLUGIN && provides_commands(vm)) {
+            code = publish_vm(s, vm, e);
         }
     }
     return code;

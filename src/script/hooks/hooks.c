@@ -108,6 +108,8 @@ static void finish_item(struct handler *h)
         item_free(h->working);
         h->working = NULL;
         h->calls++;
+        h->failing = h->failed_now;
+        h->failed_now = false;
     }
 }
 
@@ -161,9 +163,22 @@ static void note_failure(struct handler *h, const char *message)
 {
     struct scripts *s = h->vm->scripts;
     h->errors++;
+    h->failing = true;
+    h->failed_now = h->working != NULL;
     (void)snprintf(h->last_error, sizeof h->last_error, "%s", message);
+    vm_redact(h->vm, h->last_error, strlen(h->last_error));
     if (log_allowed(&h->error_log_limit, s->env->ops->mono_ms(s->env), 1000)) {
-        log_error("%s: on %s: %s", h->where, h->name, message);
+        log_error("%s: on %s: %s", h->where, h->name, h->last_error);
+    }
+}
+
+void hooks_each_failing(const struct vm *vm,
+                        void (*fn)(void *arg, const char *label, const char *error), void *arg)
+{
+    for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
+        if (h->failing) {
+            fn(arg, h->where, h->last_error);
+        }
     }
 }
 
@@ -319,6 +334,10 @@ int host_every(lua_State *L)
     luaL_argcheck(L, at < ms, 4, "the time of day must be within the period");
     const char *zone = luaL_optstring(L, 5, "UTC");
     struct handler *h = handler_new(L, "every", leader_option(L, 3));
+    if (script_vm(L)->kind == VM_PLUGIN) { /* A plugin's timer has a name instead of a line. */
+        lua_getfield(L, 3, "label");
+        (void)snprintf(h->where, sizeof h->where, "%s", luaL_checkstring(L, -1));
+    }
     h->period_ms = (uint64_t)ms;
     h->at_ms = at;
     (void)snprintf(h->zone, sizeof h->zone, "%s", zone);

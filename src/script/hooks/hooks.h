@@ -13,6 +13,10 @@ void hooks_activate(struct vm *vm); /* Starts the VM's timers. */
  * reload. */
 void hooks_move(struct vm *old, struct vm *new_vm);
 
+/* Calls `fn` with the label and the error of each hook or timer whose last call failed. */
+void hooks_each_failing(const struct vm *vm,
+                        void (*fn)(void *arg, const char *label, const char *error), void *arg);
+
 /* [-0, +n] The Lua functions host.on, host.every, host.next and host.failed. MAY_RAISE */
 int host_on(lua_State *L);
 int host_every(lua_State *L);

@@ -59,11 +59,36 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     return 3;
 }
 
+/* Returns the number of requests that the tasks of a VM are waiting for. */
+static size_t calls_in_progress(const struct vm *vm)
+{
+    size_t count = 0;
+    for (const struct task *t = vm->scripts->tasks; t != NULL; t = t->next) {
+        count += t->vm == vm && t->await != NULL && t->await->cancel == cancel_call;
+    }
+    return count;
+}
+
+/* Starts a request. Each plugin has its own limit, so a slow host delays only that plugin. */
+static int start_call(const struct vm *vm, struct http_call *call, struct await *a)
+{
+    const struct outgoing_sink *sink = &vm->scripts->outgoing;
+    if (sink->call == NULL) {
+        return error_set(&a->error, ERR_NOTREADY, "this node cannot send requests");
+    }
+    call->own = vm->kind == VM_PLUGIN;
+    call->only = vm->outgoing;
+    if (call->own && calls_in_progress(vm) >= PLUGIN_OUTGOING_CALLS_MAX) {
+        return error_set(&a->error, ERR_BUSY, "the plugin is already waiting for %d requests",
+                         PLUGIN_OUTGOING_CALLS_MAX);
+    }
+    return sink->call(sink->arg, call, &a->number, &a->error);
+}
+
 /* host.http(method, url, timeout_ms, body or nil, header, ...) */
 int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
-    const struct outgoing_sink *sink = &t->vm->scripts->outgoing;
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
     int count = lua_gettop(L) - 4;
     luaL_argcheck(L, count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
@@ -86,9 +111,7 @@ int host_http(lua_State *L)
     }
     call.arg = a;
     a->cancel = cancel_call;
-    a->code = sink->call != NULL
-                  ? sink->call(sink->arg, &call, &a->number, &a->error)
-                  : error_set(&a->error, ERR_NOTREADY, "this node cannot send requests");
+    a->code = start_call(t->vm, &call, a);
     if (a->code != 0) {
         return await_error(L, a);
     }

@@ -10,6 +10,7 @@
 #include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
+#include "script/plugins/plugin_host.h"
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
 #include "store/order_fields.h"
@@ -289,6 +290,7 @@ int script_push_node(lua_State *L)
         { "read", node_read },
         { "scripts", node_scripts },
         { "reload", node_reload },
+        { "plugin_problems", node_plugin_problems },
         { "checks", node_checks },
         { "complete", node_complete },
         { NULL, NULL },

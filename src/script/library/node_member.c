@@ -95,6 +95,9 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
     script_set_bool(L, "plugin_refused", (v->policy_state & PLUGIN_REFUSED) != 0);
     script_set_bool(L, "plugin_failed", (v->policy_state & PLUGIN_FAILED) != 0);
+    script_set_bool(L, "plugin_not_loaded", (v->policy_state & PLUGIN_NOT_LOADED) != 0);
+    script_set_bool(L, "plugin_lacks_secret", (v->policy_state & PLUGIN_LACKS_SECRET) != 0);
+    script_set_bool(L, "plugin_failing", (v->policy_state & PLUGIN_FAILING) != 0);
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
     script_set_hex(L, "profile_hash", v->profile_hash);

@@ -110,11 +110,13 @@ static int open_runtime(lua_State *L)
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);
     int runtime = lua_gettop(L);
-    for (const char *const *name = globals; *name != NULL; name++) {
-        set_global_from(L, runtime, *name);
+    if (vm->kind != VM_PLUGIN) { /* A plugin gets only what lua/node/plugin_host.lua gives it. */
+        for (const char *const *name = globals; *name != NULL; name++) {
+            set_global_from(L, runtime, *name);
+        }
+        lua_pushcfunction(L, check_command);
+        sandbox_set_global(L, "command");
     }
-    lua_pushcfunction(L, check_command);
-    sandbox_set_global(L, "command");
     vm->runtime = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     vm->commands = luaL_ref(L, LUA_REGISTRYINDEX);

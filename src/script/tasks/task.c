@@ -307,7 +307,6 @@ static void finish_raised(struct task *t)
         const char *at = t->vm->sandbox.high_memory_at;
         (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
                         at[0] != 0 ? at : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
-        t->vm->exhausted = true;
     }
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
@@ -381,6 +380,10 @@ static void charge_slice(const struct task *t)
     uint64_t measured = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
     uint64_t counted = sb->spent * INSTRUCTION_NS;
     uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
+    if (sb->no_memory) { /* Lua has run a full garbage collection, at about 2 bytes per ns. */
+        cost += sb->memory_bytes / 2;
+        vm->exhausted = true;
+    }
     uint64_t free = t->resumed ? 0 : FREE_START_NS;
     if (cost > free) {
         uint64_t now = vm->scripts->env->ops->mono_ns(vm->scripts->env);

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/released_texts.h"
+#include "policy/plugins/plugin_access.h"
 #include "service/service_impl.h"
 
 #define POOL_REQUESTS 256 /* Number of requests allocated in one block. */
@@ -224,9 +225,13 @@ void pending_route(struct pending *p)
 
 /* ---- Parsing ---------------------------------------------------------------------- */
 
-static int check_access(const struct command_def *def, const struct policy_user *user,
-                        struct error *e)
+static int check_access(const struct pending *p, const struct command_def *def, struct error *e)
 {
+    const struct policy_user *user = &p->user;
+    if (user_is_plugin(user)) {
+        return plugin_check_call(cluster_store(p->service->cluster), p->service->registry, user,
+                                 def, e);
+    }
     if (user->access >= def->access) {
         return 0;
     }
@@ -252,7 +257,7 @@ int pending_parse(struct pending *p, struct error *e)
     p->parsed = 0;
     int rc = call_parse(r, p->argc, p->argv, &p->call, e);
     if (rc == 0) {
-        rc = check_access(p->call.def, &p->user, e);
+        rc = check_access(p, p->call.def, e);
     }
     if (rc == 0) {
         p->parsed = registry_changes(r);
@@ -267,7 +272,7 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
     }
     const struct command_def *def =
         p->argc > 0 ? registry_find(p->service->registry, p->argv[0]) : NULL;
-    return def != NULL && check_access(def, &p->user, e) == 0 ? def : NULL;
+    return def != NULL && check_access(p, def, e) == 0 ? def : NULL;
 }
 
 /* ---- Responses -------------------------------------------------------------------- */

@@ -97,7 +97,11 @@ static void on_request_complete(struct http_conn *c)
     c->reading = NULL;
     c->request_start_ms = 0;
     c->ending = c->ending || x->in.last;
-    route_dispatch(x);
+    if (x->route != NULL) {
+        plugin_serve(x);
+    } else {
+        route_dispatch(x);
+    }
 }
 
 static bool begin_request(struct http_conn *c)
@@ -262,6 +266,11 @@ static void on_flush(void *arg)
     if (!c->closing) {
         write_out(c);
     }
+    if (c->pipeline.first != NULL && c->pipeline.first->cut_off && c->queued == 0) {
+        http_conn_kill(c);
+    } else if (c->pipeline.first != NULL) {
+        plugin_resume_stream(c->pipeline.first);
+    }
     if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
         if (c->ending || (c->eof && c->in.len == 0)) {
@@ -358,8 +367,9 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
     bool late = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
     late = late || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
                     now >= c->head_start_ms + HTTP_HEAD_MS);
-    bool abandoned =
-        is_streaming(c) && c->eof; /* The client closed its side of an endless stream. */
+    bool endless =
+        is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
+    bool abandoned = endless && c->eof; /* The client has closed its side of the connection. */
     if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
@@ -378,6 +388,12 @@ void http_conn_stop(struct http_conn *c)
     c->ending = true;
     if (is_streaming(c)) {
         http_stream_end(c->pipeline.last);
+    }
+    for (struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
+        if (x->route_streams) {
+            plugin_release(x);
+            exchange_cut_off(x);
+        }
     }
     http_conn_schedule_flush(c);
 }

@@ -21,6 +21,7 @@
 #include "net/http/http.h"
 #include "net/http/reading/arg_list.h"
 #include "net/http/reading/http_reader.h"
+#include "script/route_call.h"
 
 struct http_exchange;
 struct http_stream;
@@ -30,6 +31,7 @@ struct cached_page;
 struct proxies;
 struct cached_page_file;
 struct layout_cache;
+struct route_rates;
 struct shop_request;
 struct visitors;
 
@@ -37,7 +39,8 @@ struct visitors;
 enum http_cache {
     CACHE_NONE,    /* Not cacheable. This is the default. */
     CACHE_PRIVATE, /* Only the client may cache it, and must revalidate it. */
-    CACHE_SHARED /* Proxies may cache it too. Only for responses that are the same for everyone. */
+    CACHE_SHARED, /* Proxies may cache it too. Only for responses that are the same for everyone. */
+    CACHE_CUSTOM  /* The exchange's headers contain Cache-Control, which also applies to errors. */
 };
 
 /* A callback that converts the service's result into an HTTP response. */
@@ -63,6 +66,9 @@ struct http_exchange {
     struct http_stream *stream; /* Set for an event stream (http_stream.c). */
     struct http_work *work;     /* Set while waiting for a background job. */
     struct shop_request *shop;  /* Set for a request to the shop (http_shop.c). */
+    struct route_call *route;   /* Set for a request to a plugin (http_plugin.c). */
+    bool route_streams;         /* The plugin's response is a stream that has not ended. */
+    bool cut_off; /* The response ends by closing the connection, once its bytes have been sent. */
 };
 
 typedef void (*http_work_fn)(struct http_work *w);
@@ -140,6 +146,8 @@ struct http {
     struct visitors *visitors;
     uint64_t shop_holds; /* Counter that names the provisional holds of guests. */
     struct proxies *proxies;
+    struct route_rates *route_rates; /* NULL until a plugin's route first needs it. */
+    struct buf route_text;           /* Scratch space for passing a request to a plugin. */
     struct login_throttle *throttle; /* NULL until the first login. */
     uint64_t failures_second;        /* The second that failures_logged refers to. */
     unsigned failures_logged; /* Number of failed logins in that second, for limiting log output. */
@@ -174,6 +182,9 @@ void exchange_rejected(struct http_conn *c, bool must_close);
 struct buf *exchange_out(struct http_exchange *x);
 /* Marks the response as complete. May free `x`. */
 void exchange_done(struct http_exchange *x);
+/* Closes the connection once the response written so far has been sent. Later requests on the
+ * connection get no response. */
+void exchange_cut_off(struct http_exchange *x);
 void exchanges_collect(struct http_conn *c);
 /* Submits the command in x->args to the service. The callback receives the result, possibly before
  * this function returns. */
@@ -188,6 +199,11 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
 /* Writes the headers of a streamed response, which ends when the connection closes. Write its body
  * to exchange_out(). */
 void respond_stream(struct http_exchange *x, const char *type);
+/* Writes the headers of a response whose length is unknown. `type` may be NULL. For a HEAD request,
+ * this completes the exchange. */
+void respond_chunked(struct http_exchange *x, int status, const char *type);
+/* Writes the next part of that response. An empty part ends it and completes the exchange. */
+void respond_chunk(struct http_exchange *x, struct span text);
 void respond_json(struct http_exchange *x, struct span json);
 /* response_add_etag() adds an ETag header derived from `hash` and stores the tag for
  * respond_if_not_modified(). */
@@ -334,7 +350,20 @@ void shop_layouts_free(struct http *h);
 /* Responds with the QR code of the ticket for the order in `a`. */
 void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
+/* http_plugin.c: the routes of plugins under /x/ */
+bool plugin_has_path(const struct http_exchange *x);
+/* Sets x->route and applies the route's rate and size limits. Returns NULL after responding. */
+const struct route_terms *plugin_find_route(struct http_exchange *x);
+/* Runs x->route for a request that has arrived completely. */
+void plugin_serve(struct http_exchange *x);
+/* Lets a stream continue if its client has caught up. */
+void plugin_resume_stream(struct http_exchange *x);
+/* Detaches the exchange from its route, which stops a stream. */
+void plugin_release(struct http_exchange *x);
+
 /* http_page.c */
+/* Responds with status 401 and a page that repeats the request with the staff login. */
+void page_serve_login(struct http_exchange *x);
 /* Serves one file of the web pages. */
 void page_serve(struct http_exchange *x, struct span name);
 /* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same

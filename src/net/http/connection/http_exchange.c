@@ -31,7 +31,7 @@ struct http_exchange *exchange_new(struct http_conn *c)
         x->next = NULL;
         x->conn = c;
         x->cache = CACHE_NONE;
-        x->submitted = x->done = x->has_retry_after = false;
+        x->submitted = x->done = x->has_retry_after = x->cut_off = false;
         x->request.impl = NULL;
     }
     return x;
@@ -118,6 +118,12 @@ void exchange_done(struct http_exchange *x)
         exchanges_collect(c); /* This frees x. */
     }
     http_conn_schedule_flush(c);
+}
+
+void exchange_cut_off(struct http_exchange *x)
+{
+    x->cut_off = true;
+    http_conn_schedule_flush(x->conn);
 }
 
 void exchanges_collect(struct http_conn *c)

@@ -16,9 +16,15 @@ static const struct {
     const char *reason;
 } reasons[] = {
     { 200, "OK" },
+    { 201, "Created" },
+    { 202, "Accepted" },
     { 204, "No Content" },
+    { 301, "Moved Permanently" },
+    { 302, "Found" },
     { 303, "See Other" },
     { 304, "Not Modified" },
+    { 307, "Temporary Redirect" },
+    { 308, "Permanent Redirect" },
     { 400, "Bad Request" },
     { 401, "Unauthorized" },
     { 403, "Forbidden" },
@@ -124,9 +130,9 @@ static const char *cache_control(const struct http_exchange *x, int status)
     return rules[status < 400 ? x->cache : CACHE_NONE];
 }
 
-void respond(struct http_exchange *x, int status, const char *type, struct span body)
+/* Appends the status line and the standard headers, without the last line break. */
+static void put_status(struct buf *b, struct http_exchange *x, int status, const char *type)
 {
-    struct buf *b = exchange_out(x);
     /* The header is built in pieces, because printf would dominate the cost. */
     buf_put_str(b, "HTTP/1.1 ");
     json_put_int(b, status);
@@ -134,12 +140,20 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
     buf_put_str(b, reason_phrase(status));
     buf_put_str(b, "\r\nDate: ");
     buf_put_str(b, date_now(x->conn->server));
-    buf_put_str(b, "\r\nCache-Control: ");
-    buf_put_str(b, cache_control(x, status));
+    if (x->cache != CACHE_CUSTOM) {
+        buf_put_str(b, "\r\nCache-Control: ");
+        buf_put_str(b, cache_control(x, status));
+    }
     if (type != NULL) {
         buf_put_str(b, "\r\nX-Content-Type-Options: nosniff\r\nContent-Type: ");
         buf_put_str(b, type);
     }
+}
+
+void respond(struct http_exchange *x, int status, const char *type, struct span body)
+{
+    struct buf *b = exchange_out(x);
+    put_status(b, x, status, type);
     if (status != 204 && status != 304) {
         buf_put_str(b, "\r\nContent-Length: ");
         json_put_int(b, (int64_t)body.len);
@@ -166,6 +180,37 @@ void respond_stream(struct http_exchange *x, const char *type)
                type);
     put_headers(b, x);
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
+}
+
+void respond_chunked(struct http_exchange *x, int status, const char *type)
+{
+    struct buf *b = exchange_out(x);
+    /* HTTP/1.0 has no chunks, so there the end of the connection ends the body. */
+    x->conn->ending = x->conn->ending || x->in.version_1_0;
+    put_status(b, x, status, type);
+    buf_put_str(b, x->in.version_1_0 ? "\r\n" : "\r\nTransfer-Encoding: chunked\r\n");
+    put_headers(b, x);
+    buf_put_str(b, x->in.version_1_0 || is_last_response(x) ? "Connection: close\r\n\r\n" : "\r\n");
+    http_conn_schedule_flush(x->conn);
+    if (span_is(x->in.method, "HEAD")) {
+        exchange_done(x);
+    }
+}
+
+void respond_chunk(struct http_exchange *x, struct span text)
+{
+    struct buf *b = exchange_out(x);
+    if (!x->in.version_1_0) {
+        buf_printf(b, "%zx\r\n", text.len);
+    }
+    buf_put(b, text.data, text.len);
+    buf_put_str(b, x->in.version_1_0 ? "" : "\r\n");
+    http_conn_schedule_flush(x->conn);
+    if (text.len == 0 && x->in.version_1_0) {
+        exchange_cut_off(x);
+    } else if (text.len == 0) {
+        exchange_done(x);
+    }
 }
 
 void respond_json(struct http_exchange *x, struct span json)

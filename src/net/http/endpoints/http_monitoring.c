@@ -203,6 +203,7 @@ static void put_clients(struct buf *b, const struct http *h)
         put_one(b, "usher_script_errors_total", "counter",
                 "Errors raised by node scripts, including their hooks and timers.",
                 (double)scripts_errors(h->o.scripts));
+        plugin_metrics_write(h->o.scripts, b);
     }
 }
 

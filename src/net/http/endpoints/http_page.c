@@ -212,6 +212,24 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     }
 }
 
+void page_serve_login(struct http_exchange *x)
+{
+    const struct page_file *file = &page_files[page_file_find(span_of("route.html"))];
+    struct buf html = BUF_INIT;
+    put_html(x, span_make((const char *)file->bytes, file->len), &html);
+    x->conn->out.failed = x->conn->out.failed || html.failed;
+    /* The plugin's page replaces this one and keeps its policy, which is the default for routes. */
+    response_add_header(
+        x, "Content-Security-Policy",
+        "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
+        "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; "
+        "frame-ancestors 'self'");
+    /* A Basic challenge would open the browser's own login dialog. */
+    response_add_header(x, "WWW-Authenticate", "Bearer realm=\"usher\"");
+    respond(x, 401, "text/html; charset=utf-8", buf_span(&html));
+    buf_free(&html);
+}
+
 void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;

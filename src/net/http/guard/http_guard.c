@@ -8,7 +8,10 @@
  *     from a page of this node, from an origin in `web.origins`, or from no page.
  *   - A client is not admin if it came through a proxy or from another site's page.
  *   - A proxy may leave no trace in a request. So no client is admin once the profile shows that
- *     the node is public (`web.proxies`, `web.names` or `web.url`). */
+ *     the node is public (`web.proxies`, `web.names` or `web.url`).
+ *
+ * A plugin's route also accepts a form if the browser shows that it comes from a page of this node.
+ * A public route has no user, so it accepts any content from any site. */
 #include <string.h>
 
 #include "base/text.h"
@@ -117,7 +120,8 @@ static void put_cors(struct http_exchange *x, struct span origin)
 /* Responds to a CORS preflight request, which never carries credentials. */
 static void respond_preflight(struct http_exchange *x)
 {
-    response_add_header(x, "Access-Control-Allow-Methods", "GET, HEAD, POST");
+    response_add_header(x, "Access-Control-Allow-Methods", "GET, HEAD, POST%s",
+                        plugin_has_path(x) ? ", PUT, PATCH, DELETE" : "");
     response_add_header(
         x, "Access-Control-Allow-Headers",
         "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID");
@@ -180,6 +184,31 @@ static bool needs_login(const struct http_exchange *x)
     return has_path(x, "/v1/**") || has_path(x, "/metrics");
 }
 
+/* Returns true if a page of another site cannot have made this request, although it is not JSON. */
+static bool is_safe_for_plugin(const struct http_exchange *x)
+{
+    bool own_page = has_header(x, "sec-fetch-site") || has_header(x, "origin");
+    /* A form can only POST, and browsers send a preflight before other methods. */
+    return (own_page && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
+}
+
+/* Checks the origin and the type of a request that may change something. If they are not
+ * acceptable, it responds and returns false. */
+static bool check_write(struct http_exchange *x, bool foreign)
+{
+    bool json = is_json(get_header(x, "content-type"));
+    if (foreign) {
+        respond_error(x, 403, ERR_NOPERM, "add its origin to `web.origins` in the profile",
+                      "pages from other sites may not send this request");
+    } else if (!json && !(x->route != NULL && is_safe_for_plugin(x))) {
+        respond_error(x, 415, ERR_BADARG, "with curl, use --json '{...}'",
+                      "this request must have Content-Type: application/json");
+    } else {
+        return true;
+    }
+    return false;
+}
+
 bool guard_accepts(struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
@@ -187,10 +216,6 @@ bool guard_accepts(struct http_exchange *x)
     bool named = origin.data != NULL && is_allowed_origin(x, origin),
          cross_origin = is_cross_origin(x);
     proxy_strip_prefix(x);
-    x->user = access_anonymous(o->access);
-    if (cross_origin || !needs_login(x) || !is_local_admin(x)) {
-        x->user.access = ACCESS_PUBLIC;
-    }
     if (o->origins != NULL && o->origins[0] != NULL) {
         response_add_header(x, "Vary", "Origin");
     }
@@ -200,16 +225,24 @@ bool guard_accepts(struct http_exchange *x)
     if (!is_known_host(x)) {
         respond_error(x, 421, ERR_NOPERM, "add it to `web.names` in the profile",
                       "'%.*s' is not a name of this node", (int)x->in.host.len, x->in.host.data);
-    } else if (named && has_header(x, "access-control-request-method")) {
-        respond_preflight(x);
-    } else if (is_write_request(x) && cross_origin && !named) {
-        respond_error(x, 403, ERR_NOPERM, "add its origin to `web.origins` in the profile",
-                      "pages from other sites may not send this request");
-    } else if (is_write_request(x) && !is_json(get_header(x, "content-type"))) {
-        respond_error(x, 415, ERR_BADARG, "with curl, use --json '{...}'",
-                      "this request must have Content-Type: application/json");
-    } else {
-        return !needs_login(x) || login_check(x);
+        return false;
     }
-    return false;
+    if (named && has_header(x, "access-control-request-method")) {
+        respond_preflight(x);
+        return false;
+    }
+    const struct route_terms *route = NULL;
+    if (plugin_has_path(x) && (route = plugin_find_route(x)) == NULL) {
+        return false;
+    }
+    bool logs_in = route != NULL ? route->access > ACCESS_PUBLIC : needs_login(x);
+    bool open_to_all = route != NULL && !logs_in && !route->guest;
+    x->user = access_anonymous(o->access);
+    if (cross_origin || !logs_in || !is_local_admin(x)) {
+        x->user.access = ACCESS_PUBLIC;
+    }
+    if (!open_to_all && is_write_request(x) && !check_write(x, cross_origin && !named)) {
+        return false;
+    }
+    return !logs_in || login_check(x);
 }

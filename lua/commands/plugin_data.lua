@@ -1,0 +1,75 @@
+--- The commands behind ctx:get, ctx:set and ctx:keys, which reach a plugin's own keys outside its transactions.
+local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
+
+--- Returns the prefix of a plugin's keys. A plugin's own user may name only that plugin.
+local function prefix_of(tx, plugin)
+    if tx.user.access ~= "admin" and tx.user.name ~= "plugin:" .. plugin then
+        deny { code = "NOPERM", message = "a plugin can reach only its own keys" }
+    end
+    if plugin:find "/" then deny { code = "BADARG", message = "a plugin's name cannot contain a slash" } end
+    return "\1plugin-data/" .. plugin .. "/"
+end
+
+local function checked_key(key, shortest)
+    if #key < shortest or #key > KEY_BYTES_MAX then
+        deny { code = "BADARG", message = ("a key must have 1 to %d bytes"):format(KEY_BYTES_MAX) }
+    end
+    return key
+end
+
+local function get(tx, req)
+    return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, 1)) }
+end
+
+local function set(tx, req)
+    local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
+    if value ~= nil and tx:get("\1plugin/" .. req.plugin) == nil then
+        deny { code = "NOTFOUND", message = ("the plugin '%s' is not installed"):format(req.plugin) }
+    end
+    if value ~= nil or tx:get(key) ~= nil then tx:set(key, value) end
+    return { key = req.key }
+end
+
+local function keys(tx, req)
+    local prefix = prefix_of(tx, req.plugin)
+    local list = tx:keys(prefix .. checked_key(req.prefix or "", 0), req.after and prefix .. checked_key(req.after, 0),
+        KEYS_MAX)
+    for i, key in ipairs(list) do list[i] = key:sub(#prefix + 1) end
+    return { keys = json.list(list) }
+end
+
+local PLUGIN = { "plugin", "string", help = "the plugin's name" }
+local KEY = { "key", "string", help = "one of the plugin's own keys" }
+
+return {
+    command {
+        name = "plugin-get", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
+        since = "0.3.0", response = "PluginValue",
+        summary = "Show a value that a plugin has stored",
+        description = "Returns the value of one of a plugin's own keys. A plugin calls it through `ctx:get`.",
+        example = "plugin-get crm cursor",
+        args = { PLUGIN, KEY },
+        run = get,
+    },
+    command {
+        name = "plugin-set", group = "policy", kind = "transaction", access = "admin",
+        since = "0.3.0", response = "PluginValue",
+        summary = "Change or delete a value that a plugin has stored",
+        description = [[Stores a value under one of a plugin's own keys. Without a value, it deletes the key. A plugin
+            calls it through `ctx:set`.]],
+        example = "plugin-set crm cursor",
+        args = { PLUGIN, KEY, { "value", "json", optional = true, help = "the new value" } },
+        errors = { NOTFOUND = "The plugin is not installed." },
+        run = set,
+    },
+    command {
+        name = "plugin-keys", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
+        since = "0.3.0", response = "PluginKeys",
+        summary = "List the keys that a plugin has stored",
+        description = "Returns up to 1,000 of a plugin's own keys in order. A plugin calls it through `ctx:keys`.",
+        example = "plugin-keys crm",
+        args = { PLUGIN, { "prefix", "string", optional = true, help = "list only keys that start with this text" } },
+        options = { { "after", "string", help = "continue after this key" } },
+        run = keys,
+    },
+}

@@ -1,0 +1,17 @@
+--- The response types for the keys that plugins store.
+local declare = require "node.api.declare"
+
+declare.section "Data of plugins"
+
+declare.object("PluginValue", "One of a plugin's own keys.", {
+    { "key", "string", "The key." },
+    { "value?", "any", "The value that `plugin-get` found. It is absent if the key has none." },
+    declare.INDEX,
+})
+
+declare.object("PluginKeys", "Some of a plugin's own keys.", {
+    { "keys", "string[]", "The keys in order. If there are 1,000, more may follow." },
+    declare.INDEX,
+})
+
+return true

@@ -1,0 +1,171 @@
+--- Loads a plugin for the script VM, and calls its routes, jobs, timers and node commands.
+--- Everything that reaches outside Lua is a parameter, so that tests can run a plugin without a node.
+local plugin_http = require "node.plugin_http"
+local plugin_loader = require "engine.plugin"
+local plugin_routes = require "engine.plugin_routes"
+
+local M = {}
+
+---@class PluginServices
+---@field usher table The `usher` table of scripts. Its commands must run as the user plugin:NAME.
+---@field http function
+---@field mail function
+---@field log fun(level: string, text: string)
+---@field now function
+---@field sleep function
+---@field time function
+---@field date function
+---@field require fun(name: string): any Loads a built-in library, such as "usher.crypto".
+---@field chunks table The native functions that compile the plugin's files.
+---@field secrets table<string, Secret> The secrets that the profile has for this plugin.
+---@field site? string The public URL of the cluster, from the profile.
+
+---@class PluginInstance
+---@field definition table
+---@field ctx PluginContext
+---@field routes CompiledRoute[]
+---@field missing_secrets string The names of the declared secrets that `services.secrets` lacks, or "".
+---@field match fun(method: string, path: string): integer?, string? See engine.plugin_routes.
+---@field serve fun(position: integer, req: table, output: RouteOutput)
+---@field run_job fun(name: string, job: table): any
+---@field run_timer fun(name: string)
+---@field commands table[] The definitions of its node commands, whose `run` receives the plugin's `ctx`.
+
+local function joined(...)
+    local parts = table.pack(...)
+    for i = 1, parts.n do parts[i] = tostring(parts[i]) end
+    return table.concat(parts, " ", 1, parts.n)
+end
+
+local function new_log(services)
+    local log = {}
+    for _, level in ipairs { "debug", "info", "warn", "error" } do
+        log[level] = function(...) services.log(level, joined(...)) end
+    end
+    return log
+end
+
+--- Maps each command that the plugin may call to the name under which it is sent.
+local function callable_commands(definition)
+    local names = {}
+    for _, list in ipairs { definition.commands, definition.node_commands } do
+        for _, command in pairs(list) do names[command.name] = command.name end
+    end
+    for _, name in ipairs(definition.needs.commands) do
+        names[name] = name
+        names[name:gsub("^usher:", "")] = name
+    end
+    return names
+end
+
+--- Returns the plugin's `usher` table. The service enforces the same list; this check points to the line at fault.
+local function new_usher(state, services)
+    local function declared(name)
+        return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
+            :format(state.name, tostring(name)), 3)
+    end
+    return setmetatable({
+        call = function(name, ...) return services.usher.call(declared(name), ...) end,
+        each = function(name, arguments) return services.usher.each(declared(name), arguments) end,
+    }, {
+        __index = function(_, key)
+            local name = tostring(key):gsub("_", "-")
+            return function(...) return services.usher[declared(name)](...) end
+        end,
+        __newindex = function() error("usher is read-only", 2) end,
+        __metatable = false,
+    })
+end
+
+--- Returns the plugin's `http` or `mail` function, which works only if `needs` has it.
+local function if_declared(state, services, name)
+    return function(request)
+        if not state.needs[name] then
+            error(("the plugin %s may not use %s; add %s = true to needs"):format(state.name, name, name), 2)
+        end
+        return services[name](request)
+    end
+end
+
+--- Returns ctx.secrets, in which reading an absent secret is an error, and the names of those that are missing.
+local function new_secrets(definition, services)
+    local secrets, declared, missing = {}, {}, {}
+    for _, name in ipairs(definition.secrets) do
+        secrets[name], declared[name] = services.secrets[name], true
+        if not secrets[name] then missing[#missing + 1] = name end
+    end
+    return setmetatable(secrets, {
+        __index = function(_, name)
+            error(declared[name]
+                and ("this node lacks the secret `%s`; set plugins.%s.secrets.%s in its profile")
+                    :format(name, definition.name, name)
+                or ("the plugin does not declare the secret `%s`"):format(tostring(name)), 2)
+        end,
+    }), missing
+end
+
+--- Adds the methods that reach the plugin's jobs and keys. Each is one transaction, and raises an error if it fails.
+local function add_storage(ctx, name, services)
+    local function run(self, command, arguments)
+        if type(self) ~= "table" or self.name ~= name then error("use a colon, as in ctx:get(key)", 3) end
+        local response, message = services.usher.call("usher:" .. command, arguments)
+        if response == nil then error(message, 3) end
+        return response
+    end
+    local function encoded(value) return value ~= nil and json.encode(value) or nil end
+    function ctx:enqueue(job, data, options)
+        local arguments = { job, encoded(data) }
+        for key, value in pairs(options or {}) do arguments[key] = value end
+        if math.type(arguments.delay) then arguments.delay = arguments.delay .. "ms" end
+        local added = run(self, "enqueue", arguments)
+        return added.id, not added.already
+    end
+    function ctx:get(key) return run(self, "plugin-get", { name, key }).value end
+    function ctx:set(key, value) run(self, "plugin-set", { name, key, encoded(value) }) end
+    function ctx:keys(prefix, after) return run(self, "plugin-keys", { name, prefix or "", after = after }).keys end
+end
+
+--- Returns a copy of a node command whose `ctx` also has the members of the plugin's.
+local function with_context(command, ctx)
+    local copy, inherits = {}, { __index = ctx }
+    for key, value in pairs(command) do copy[key] = value end
+    copy.run = function(own, req) return command.run(setmetatable(own, inherits), req) end
+    return copy
+end
+
+--- Runs a plugin's plugin.lua. Raises an error if it fails or its definition is invalid.
+---@param installed { name: string, files: table<string, string>, settings: table }
+---@param services PluginServices
+---@return PluginInstance
+function M.load(installed, services)
+    -- Nothing is permitted until the definition has been read.
+    local state, log = { name = installed.name, callable = {}, needs = {} }, new_log(services)
+    local definition = plugin_loader.load {
+        name = installed.name, files = installed.files, chunks = services.chunks, builtin = services.require,
+        globals = {
+            usher = new_usher(state, services), http = if_declared(state, services, "http"),
+            mail = if_declared(state, services, "mail"), log = log, print = log.info,
+            now = services.now, sleep = services.sleep, time = services.time, date = services.date,
+        },
+    }
+    state.callable = callable_commands(definition)
+    state.needs = { http = definition.needs.http, mail = definition.needs.mail }
+
+    local secrets, missing = new_secrets(definition, services)
+    local ctx = { name = installed.name, settings = installed.settings, secrets = secrets, log = log,
+        site = services.site }
+    add_storage(ctx, installed.name, services)
+
+    local routes, commands = definition.routes, {}
+    for _, command in pairs(definition.node_commands) do commands[#commands + 1] = with_context(command, ctx) end
+    return {
+        definition = definition, ctx = ctx, routes = routes, commands = commands,
+        missing_secrets = table.concat(missing, ", "),
+        match = function(method, path) return plugin_routes.match(routes, method, path) end,
+        serve = function(position, req, output) return plugin_http.serve(routes[position], ctx, req, output) end,
+        run_job = function(name, job) return definition.jobs[name](ctx, job) end,
+        run_timer = function(name) definition.timers[name].run(ctx) end,
+    }
+end
+
+return M

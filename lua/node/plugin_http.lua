@@ -1,0 +1,171 @@
+--- Calls a plugin's route: completes the request table, and validates and encodes the response.
+local url = require "usher.url"
+
+local M = {}
+
+---@class RouteOutput
+--- Sends the status and the header lines. Without a body, it starts a stream and returns whether a client reads it.
+---@field respond fun(status: integer, type: string?, lines: string, body: string?, cached: boolean?): boolean
+---@field write fun(text: string) Sends a part of a stream, and waits while the client is slow.
+
+-- ---- Requests ------------------------------------------------------------------------
+
+--- Parses a multipart/form-data body (RFC 7578). A file becomes a table with `filename`, `type` and `body`.
+--- Returns the first value of each name, and all values of each name.
+local function parse_multipart(body, boundary)
+    local first, all, delimiter = {}, {}, "\r\n--" .. boundary
+    body = "\r\n" .. body
+    local _, at = body:find(delimiter, 1, true)
+    while at do
+        local stop, next_at = body:find(delimiter, at + 1, true)
+        local head_end = stop and body:find("\r\n\r\n", at + 1, true)
+        if not head_end or head_end > stop then break end
+        local head, content = body:sub(at + 1, head_end), body:sub(head_end + 4, stop - 1)
+        local name, filename = head:match '; ?name="([^"]*)"', head:match '; ?filename="([^"]*)"'
+        local value = filename and { filename = filename, type = head:lower():match "\ncontent%-type: *([^\r]*)",
+            body = content } or content
+        if name then
+            first[name], all[name] = first[name] or value, all[name] or {}
+            table.insert(all[name], value)
+        end
+        at = next_at
+    end
+    return first, all
+end
+
+local function parse_form(req)
+    local content_type = req.headers["content-type"] or ""
+    local media_type = content_type:lower():match "^[^; ]*"
+    local boundary = media_type == "multipart/form-data" and content_type:match '[Bb]oundary="?([^";]+)'
+    if boundary then return parse_multipart(req.body, boundary) end
+    return url.parse_query(media_type == "application/x-www-form-urlencoded" and req.body or "")
+end
+
+--- The fields of a request that are computed when the route first reads them.
+local LAZY = {}
+
+function LAZY.headers(req)
+    local headers = {}
+    for name, value in (req.raw_headers or ""):gmatch "([^:]+):([^\n]*)\n" do
+        headers[name] = headers[name] and headers[name] .. (name == "cookie" and "; " or ", ") .. value or value
+    end
+    return headers
+end
+
+function LAZY.params() return {} end
+
+function LAZY.query(req) return (url.parse_query(req.raw_query or "")) end
+function LAZY.query_all(req) return (select(2, url.parse_query(req.raw_query or ""))) end
+function LAZY.form(req) return (parse_form(req)) end
+function LAZY.form_all(req) return (select(2, parse_form(req))) end
+
+function LAZY.json(req)
+    local ok, value = pcall(json.decode, req.body)
+    if ok then return value end
+end
+
+local Request = {
+    __index = function(req, key)
+        if not LAZY[key] then return nil end
+        local value = LAZY[key](req)
+        req[key] = value
+        return value
+    end,
+    __metatable = false,
+}
+
+local function path_parameters(route, path)
+    local params, values = {}, { path:match(route.pattern) }
+    for i, name in ipairs(route.names) do params[name] = url.decode(values[i]) end
+    return params
+end
+
+-- ---- Responses -----------------------------------------------------------------------
+
+local function invalid(text, ...) error("invalid response: " .. text:format(...), 0) end
+
+local HEADER_BYTES_MAX = 16 << 10
+-- The server writes these headers, because they describe the connection or delimit the body.
+local RESERVED = { ["connection"] = true, ["content-length"] = true, ["date"] = true, ["keep-alive"] = true,
+    ["te"] = true, ["trailer"] = true, ["transfer-encoding"] = true, ["upgrade"] = true }
+-- A route's page shares its origin with the staff page, so by default it cannot run inline or foreign scripts.
+local PAGE_POLICY = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
+    .. "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'self'\r\n"
+
+local function header_value(name, value)
+    if math.type(value) then return tostring(value) end
+    if type(value) ~= "string" then invalid("the header %s must be a string or a number", name) end
+    if value:find "[%z\1-\8\10-\31\127]" then invalid("the header %s contains a control character", name) end
+    return value
+end
+
+--- Returns the header lines, and the values by lowercase name. Content-Type is left out of the lines.
+local function header_lines(headers)
+    if type(headers) ~= "table" then invalid "`headers` must be a table" end
+    local lines, given = {}, {}
+    for name, values in pairs(headers) do
+        if type(name) ~= "string" or not name:find "^[%w!#$%%&'*+.^_`|~-]+$" then
+            invalid("%q is not a header name", tostring(name))
+        end
+        local lower = name:lower()
+        if RESERVED[lower] then invalid("the header %s is set by the server", name) end
+        for _, value in ipairs(type(values) == "table" and values or { values }) do
+            given[lower] = header_value(name, value)
+            if lower ~= "content-type" then lines[#lines + 1] = name .. ": " .. given[lower] .. "\r\n" end
+        end
+    end
+    return table.concat(lines), given
+end
+
+local RESPONSE_FIELDS = { status = 0, headers = 0, redirect = 0, body = 1, html = 1, stream = 1 }
+
+--- Returns the body of a response and its default content type. The body of a stream is nil.
+local function encode_body(response)
+    local bodies = 0
+    for key in pairs(response) do
+        bodies = bodies + (RESPONSE_FIELDS[key]
+            or invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key)))
+    end
+    if bodies > 1 then invalid "use only one of body, html and stream" end
+    local body = response.body
+    if type(body) == "table" then return json.encode(body), "application/json" end
+    if type(body) == "string" then return body, "text/plain; charset=utf-8" end
+    if body ~= nil then invalid "`body` must be a string or a table" end
+    if response.html then return tostring(response.html), "text/html; charset=utf-8" end
+    if response.stream == nil then return "" end
+    if type(response.stream) ~= "function" then invalid "`stream` must be a function(write)" end
+    return nil, "text/plain; charset=utf-8"
+end
+
+local NO_HEADERS, NO_CONTENT = {}, { status = 204 }
+
+--- Runs a route and sends its response. Raises an error if the route fails or its response is invalid.
+---@param route CompiledRoute
+---@param ctx table
+---@param req table With `method`, `path`, `body`, `address`, `site`, `raw_query`, `raw_headers`, and `user` or `guest`.
+---@param output RouteOutput
+function M.serve(route, ctx, req, output)
+    if route.pattern then req.params = path_parameters(route, req.path) end
+    local response, message = route.run(ctx, setmetatable(req, Request))
+    if response == nil and message ~= nil then error(tostring(message), 0) end
+    if response == nil then response = NO_CONTENT end
+    if type(response) ~= "table" then invalid("return a table such as { body = ... }, not a %s", type(response)) end
+
+    local body, content_type = encode_body(response)
+    local status = response.status or response.redirect and 303 or 200
+    if math.type(status) ~= "integer" or status < 200 or status > 599 then invalid "`status` must be 200 to 599" end
+    if (status == 204 or status == 304) and body ~= "" then invalid("status %d cannot have a body", status) end
+    local lines, given = "", NO_HEADERS
+    if response.headers then lines, given = header_lines(response.headers) end
+    if response.redirect then lines = lines .. "Location: " .. header_value("Location", response.redirect) .. "\r\n" end
+    if #lines > HEADER_BYTES_MAX then invalid("the headers exceed %d bytes", HEADER_BYTES_MAX) end
+    content_type = given["content-type"] or content_type
+    if content_type and content_type ~= "application/json" and not given["content-security-policy"] then
+        lines = lines .. PAGE_POLICY
+    end
+    if output.respond(status, content_type, lines, body, given["cache-control"] ~= nil) and not body then
+        response.stream(output.write)
+    end
+end
+
+return M

@@ -1,0 +1,85 @@
+---@meta
+--- LuaCATS annotations for the routes, jobs, timers and node commands of plugins. Editors read them, and they are part
+--- of docs/reference/script-api.md. This file contains no code: see plugin_host.lua and plugin_http.lua.
+-- luacheck: ignore 11. 12. 14. 21. 24.
+
+-- ---- Plugins ----
+
+--- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each of its methods is one
+--- transaction, and raises an error if that fails. A node command's `ctx` is also a [Context](#context).
+---@class PluginContext
+---@field name string The plugin's name.
+---@field settings table The plugin's settings, with their defaults.
+---@field secrets table<string, Secret> The declared secrets. Reading one that this node lacks raises an error.
+---@field log table The functions `debug`, `info`, `warn` and `error`, which write to the node's log.
+---@field site? string The profile's `web.url`.
+local PluginContext = {}
+
+--- Adds a job to the plugin's own queue.
+---@param name string The job's name in the plugin's `jobs`.
+---@param data? any What the handler receives as `job.data`.
+---@param options? JobOptions When the job runs, and how often.
+---@return string id The job's ID, or that of the existing job with the same key.
+---@return boolean new False if a job with the same key exists.
+function PluginContext:enqueue(name, data, options) end
+
+--- Reads one of the plugin's own keys, which are the same as those of its `tx:get`. The read is linearizable.
+---@param key string A key of up to 400 bytes.
+---@return any value The value, or nil.
+function PluginContext:get(key) end
+
+--- Writes one of the plugin's own keys.
+---@param key string A key of up to 400 bytes.
+---@param value any A value that can be encoded as JSON, or nil to delete the key.
+function PluginContext:set(key, value) end
+
+--- Lists up to 1,000 of the plugin's own keys in order.
+---@param prefix? string List only keys that start with this text.
+---@param after? string Continue after this key.
+---@return string[] keys The keys.
+function PluginContext:keys(prefix, after) end
+
+--- An entry of a plugin's `routes`. Its first two elements are the method and the path, as in
+--- `{ "GET", "/orders/:id", run = ... }`.
+---@class Route
+---@field run fun(ctx: PluginContext, req: RouteRequest): RouteResponse Serves a request. Returning nothing sends 204.
+---@field access? string `public`, `guest`, `client`, `operator` or `admin`. The default is `operator`.
+---@field timeout? string How long the route may take, or how long its stream may be silent. The default is `"30s"`.
+---@field max_body? integer The largest request body in bytes, at most 1 MiB. The default for `public` and `guest` is
+--- 64 KiB.
+---@field rate? integer The requests per minute from one address. The default is 600 for `public` and `guest`, and
+--- otherwise unlimited.
+
+--- A request to a route.
+---@class RouteRequest
+---@field method string The method. A `GET` route also receives `HEAD`.
+---@field path string The path after `/x/NAME`, still percent-encoded.
+---@field params table<string, string> The decoded parameters of the path.
+---@field query table<string, string> The first value of each name in the query.
+---@field query_all table<string, string[]> All values of each name in the query.
+---@field raw_query string The text after `?`.
+---@field headers table<string, string> The headers by lowercase name. Repeated ones are joined. Staff logins and the
+--- shop's cookies are left out.
+---@field body string The exact bytes of the body.
+---@field json? any The decoded body, or nil if it is not JSON.
+---@field form table<string, any> The first value of each field of a URL-encoded or multipart form. A file is a table
+--- with `filename`, `type` and `body`.
+---@field form_all table<string, any[]> All values of each field.
+---@field user? User The caller of a route that needs a login.
+---@field guest? string The customer ID of the caller of a `guest` route.
+---@field address string The client's IP address.
+---@field site string The node's public URL, without a trailing slash.
+
+--- The response of a route. It may have only one of `body`, `html` and `stream`.
+---@class RouteResponse
+---@field status? integer From 200 to 599. The default is 200, or 303 with `redirect`.
+---@field headers? table<string, any> The headers. A list sends a header several times.
+---@field body? string|table A string is sent as plain text, and a table as JSON.
+---@field html? any A page. It is converted with `tostring`.
+---@field redirect? string The URL for the `Location` header.
+---@field stream? fun(write: function) Produces the body by calling `write(text)`, which waits while the client is slow.
+
+--- An entry of a plugin's `timers`.
+---@class PluginTimer
+---@field every string An interval such as `"5m"`, or a time of day such as `"24h at 03:00 Europe/Berlin"`.
+---@field run fun(ctx: PluginContext) Runs on the leader. Runs never overlap on one node.

@@ -1,0 +1,124 @@
+--- A plugin that loops, exhausts its memory or floods the node is stopped, and everything else keeps working.
+local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
+local receiver = require "spec.support.receiver"
+local socket = require "socket"
+
+local FAULTY = [[
+local hoard = {}
+local function spin() while true do end end
+local function sort() table.sort({ 1, 2 }, spin) end
+local function grow() while true do hoard[#hoard + 1] = ("x"):rep(1 << 20) .. #hoard end end
+local function route(path, run) return { "GET", path, access = "public", rate = 100000, timeout = "5m", run = run } end
+return plugin { name = "faulty", needs = { http = true },
+    jobs = { spin = spin, sort = sort },
+    routes = { route("/spin", spin), route("/sort", sort), route("/grow", grow),
+        route("/catch", function() while true do pcall(sort) end end),
+        route("/wait", function() sleep(300) end),
+        route("/call", function(_, req) return { body = select(3, http { url = req.query.url }) or "sent" } end),
+        route("/hoard", function() return { body = tostring(#hoard) } end) } }]]
+
+describe("a faulty plugin", function()
+    local c, web, server, links
+    setup(function()
+        server = receiver.start(function(request) return request.path ~= "/silent" and 200 or nil end)
+        c = plugin_cluster.new { n = 1, profile = ("outgoing = { %q }"):format(server.url) }
+        web = c.web
+        c:must(1, "add-event", "1", '[{"row":"A","seats":100}]')
+        plugin_cluster.install(c, "good", [[return plugin { name = "good", needs = { http = true },
+            jobs = { note = function(ctx, job) ctx:set("seat", job.data) end },
+            routes = { { "GET", "/call", access = "public", run = function(_, req)
+                return { status = assert(http { url = req.query.url }).status }
+            end } } }]])
+    end)
+    teardown(function()
+        c:close()
+        server.close()
+    end)
+    before_each(function()
+        links = {}
+        plugin_cluster.install(c, "faulty", FAULTY)
+    end)
+    after_each(function()
+        for _, link in ipairs(links) do link:close() end
+        c:must(1, "change-plugin", "faulty", "remove")
+        process.wait_for("its tasks have ended", 20, function() return #c:must(1, "ps") == 0 end)
+    end)
+
+    --- Sends `count` requests without waiting for their responses.
+    local function flood(path, count)
+        for first = 1, count, 200 do
+            local link = assert(socket.connect("127.0.0.1", c.port))
+            local request = ("GET /x/faulty%s HTTP/1.1\r\nHost: localhost\r\n\r\n"):format(path)
+            link:send(request:rep(math.min(200, count - first + 1)))
+            links[#links + 1] = link
+        end
+    end
+    local function wait_for_tasks(count)
+        process.wait_for(count .. " tasks run", 20, function() return #c:must(1, "ps") >= count end)
+    end
+
+    local seat = 0
+    local function assert_others_work()
+        seat = seat + 1
+        assert.equal("booked", c:must(1, "book", "1", "ann", "A" .. seat).status)
+        assert.equal(200, (web:get(1, "/x/good/call?url=" .. server.url)))
+        c:must(1, "enqueue", "good/note", tostring(seat))
+        process.wait_for("the job runs", 20, function()
+            return c:must(1, "plugin-get", "good", "seat").value == seat
+        end)
+    end
+
+    it("is stopped at its budget, even if it catches the error or cannot be interrupted", function()
+        for _, path in ipairs { "/spin", "/catch", "/sort" } do
+            assert.equal(500, (web:get(1, "/x/faulty" .. path, "-m", "120")))
+            plugin_cluster.doctor_row(c, 1, path .. " failed .*faulty/plugin.lua:%d+: .* instruction budget")
+        end
+        c:must(1, "enqueue", "faulty/sort")
+        plugin_cluster.logged(c, 1, "faulty/sort: attempt 1")
+        c:must(1, "jobs", "drop", "faulty")
+        assert_others_work()
+    end)
+
+    it("is restarted after it exhausts its memory", function()
+        assert.equal(500, (web:get(1, "/x/faulty/grow")))
+        plugin_cluster.logged(c, 1, "the plugin exceeded its memory limit of 64 MiB")
+        assert_others_work()
+        process.wait_for("the plugin restarts", 20, function()
+            return select(2, web:get(1, "/x/faulty/hoard")) == "0"
+        end)
+        plugin_cluster.doctor_row(c, 1, "faulty: it was restarted")
+    end)
+
+    it("gets a quarter of the node's time, however many of its tasks loop", function()
+        local function cpu_seconds()
+            local file <close> = assert(io.open(("/proc/%d/schedstat"):format(c.nodes[1].process.pid)))
+            return file:read "n" / 1e9
+        end
+        flood("/spin", 100)
+        c:must(1, "enqueue", "faulty/spin")
+        wait_for_tasks(101)
+        local cpu, start = cpu_seconds(), socket.gettime()
+        assert_others_work()
+        process.wait_for("the loops have run for a while", 20, function() return socket.gettime() > start + 1.5 end)
+        assert.truthy((cpu_seconds() - cpu) / (socket.gettime() - start) < 0.5)
+        c:must(1, "jobs", "drop", "faulty")
+    end)
+
+    it("cannot use up the tasks of the node", function()
+        flood("/wait", 1200)
+        wait_for_tasks(512)
+        assert.equal(503, (web:get(1, "/x/faulty/hoard")))
+        assert_others_work()
+    end)
+
+    it("cannot use up the outgoing requests of the node", function()
+        flood("/call?url=" .. server.url .. "/silent", 100)
+        wait_for_tasks(64)
+        assert.equal("BUSY", (select(2, web:get(1, "/x/faulty/call?url=" .. server.url))))
+        assert_others_work()
+        local script = c.dir .. "/call.lua"
+        require("spec.support.files").write(script, ("assert(http { url = %q })"):format(server.url))
+        assert.equal(0, (c:run("run", script)))
+    end)
+end)

@@ -1,0 +1,355 @@
+/* Serves the routes of plugins under /x/NAME/ (docs/guides/plugin-routes.md).
+ *
+ * The route is chosen when the request's head has arrived, because it decides how the guard treats
+ * the request and how large the body may be. A stream uses the chunked coding, and a stream that
+ * fails ends without the last chunk, so the client can tell that it is incomplete. */
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "net/http/connection/http_conn.h"
+#include "net/http/guard/ip_address.h"
+#include "net/http/shop/http_shop.h"
+
+#define PLUGIN_PATH "/x/"
+
+/* A stream waits while this much of it has not been read by the client. */
+#define STREAM_BUFFER_BYTES (256 * 1024)
+
+/* ---- Rate limits ----------------------------------------------------------------------------- */
+
+#define RATE_WINDOW_MS 60000
+#define RATE_SLOTS     16384
+#define RATE_WAYS      4 /* The number of slots in which a counter may be stored. */
+
+/* The requests of one address to one route in the current minute. */
+struct rate_counter {
+    uint64_t key, ends_ms;
+    unsigned count;
+};
+
+struct route_rates {
+    uint64_t seed;
+    struct rate_counter slots[RATE_SLOTS];
+};
+
+/* Returns the counter for `key`. If its slots are full, the one that has counted least is reused,
+ * so that many quiet addresses cannot free a busy one. */
+static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key, uint64_t now_ms)
+{
+    struct rate_counter *least = NULL;
+    for (size_t i = 0; i < RATE_WAYS; i++) {
+        struct rate_counter *c = &rates->slots[(key + i) % RATE_SLOTS];
+        c->count = now_ms < c->ends_ms ? c->count : 0;
+        if (c->key == key && c->count > 0) {
+            return c;
+        }
+        least = least == NULL || c->count < least->count ? c : least;
+    }
+    *least = (struct rate_counter){ .key = key, .ends_ms = now_ms + RATE_WINDOW_MS };
+    return least;
+}
+
+/* Counts the request. Returns 0, or the seconds that its address must wait. */
+static unsigned count_request(struct http_exchange *x, const struct route_terms *terms)
+{
+    struct http *h = x->conn->server;
+    uint8_t address[16];
+    if (h->route_rates == NULL) {
+        h->route_rates = memset(mem_must_alloc(sizeof *h->route_rates), 0, sizeof *h->route_rates);
+        h->o.env->ops->random(h->o.env, &h->route_rates->seed, sizeof h->route_rates->seed);
+    }
+    proxy_client(x, address);
+    /* One IPv6 client usually has a whole /64 network. */
+    uint64_t key =
+        hash64_seed(address, ip_is_v4(address) ? 16 : 8, h->route_rates->seed ^ terms->key);
+    uint64_t now_ms = h->o.env->ops->mono_ms(h->o.env);
+    struct rate_counter *c = find_counter(h->route_rates, key, now_ms);
+    if (c->count >= terms->rate) {
+        return (unsigned)((c->ends_ms - now_ms + 999) / 1000);
+    }
+    c->count++;
+    return 0;
+}
+
+/* ---- Choosing the route ---------------------------------------------------------------------- */
+
+bool plugin_has_path(const struct http_exchange *x)
+{
+    return x->in.path.len > strlen(PLUGIN_PATH) &&
+           memcmp(x->in.path.data, PLUGIN_PATH, strlen(PLUGIN_PATH)) == 0;
+}
+
+/* Splits /x/NAME/REST, and returns the part that starts at the slash after NAME. */
+static struct span split_path(const struct http_exchange *x, struct span *name)
+{
+    const char *start = x->in.path.data + strlen(PLUGIN_PATH);
+    const char *end = x->in.path.data + x->in.path.len;
+    const char *slash = memchr(start, '/', (size_t)(end - start));
+    slash = slash != NULL ? slash : end;
+    *name = span_make(start, (size_t)(slash - start));
+    return span_make(slash, (size_t)(end - slash));
+}
+
+/* Responds to a request that has no route. `allow` lists the methods that its path has. */
+static void respond_unrouted(struct http_exchange *x, const char *allow)
+{
+    if (allow[0] == 0) {
+        respond_error(x, 404, ERR_NOTFOUND, "", "there is nothing at %.*s",
+                      SPAN_ARG(text_beginning(x->in.path, 100)));
+        return;
+    }
+    response_add_header(x, "Allow", "%s", allow);
+    if (span_is(x->in.method, "OPTIONS")) {
+        respond(x, 204, NULL, SPAN_EMPTY);
+    } else {
+        respond_error(x, 405, ERR_BADARG, "see the Allow header",
+                      "the method %.*s is not allowed for this path",
+                      SPAN_ARG(text_beginning(x->in.method, 20)));
+    }
+}
+
+/* Rejects a request whose route will not run, and counts it for the route's metrics. */
+static void reject(struct http_exchange *x, int status, int code, const char *message)
+{
+    route_call_count(x->route, status);
+    respond_error(x, status, code, "", "%s", message);
+}
+
+const struct route_terms *plugin_find_route(struct http_exchange *x)
+{
+    struct http *h = x->conn->server;
+    struct cluster *cluster = service_cluster(h->o.service);
+    char allow[ROUTE_ALLOW_BYTES] = "";
+    struct span name, path = split_path(x, &name);
+    int code = ERR_NOTFOUND;
+    if (path.len == 0) { /* Relative links in the plugin's pages need the final slash. */
+        response_add_header(x, "Location", "./%.*s/%s%.*s", SPAN_ARG(name),
+                            x->in.query.len > 0 ? "?" : "", SPAN_ARG(x->in.query));
+        respond(x, 308, NULL, SPAN_EMPTY);
+        return NULL;
+    }
+    if (cluster == NULL || cluster_local_ready(cluster, NULL) != 0) {
+        code = ERR_NOTREADY; /* The node may not have the current version of the plugin. */
+    } else if (h->o.scripts != NULL) {
+        code = route_call_new(h->o.scripts, name, x->in.method, path, &x->route, allow);
+    }
+    if (code == ERR_NOTFOUND) {
+        respond_unrouted(x, allow);
+        return NULL;
+    }
+    if (code != 0) {
+        respond_error(x, 503, code, "try again, or use another node",
+                      "this node cannot run the plugin now");
+        return NULL;
+    }
+    const struct route_terms *terms = route_call_terms(x->route);
+    unsigned wait = terms->rate != 0 ? count_request(x, terms) : 0;
+    if (wait > 0) {
+        response_add_header(x, "Retry-After", "%u", wait);
+        reject(x, 429, ERR_BUSY, "too many requests from this address");
+        return NULL;
+    }
+    x->conn->reader.body_max = terms->body_bytes_max;
+    return terms;
+}
+
+/* ---- Responses ------------------------------------------------------------------------------- */
+
+static void on_respond(void *arg, const struct route_response *r)
+{
+    struct http_exchange *x = arg;
+    buf_put(&x->headers, r->headers.data, r->headers.len);
+    x->cache = r->sets_cache ? CACHE_CUSTOM : CACHE_NONE;
+    if (!r->streams) {
+        respond(x, r->status, r->type, r->body);
+        return;
+    }
+    x->route_streams = true;
+    /* Without this, nginx would collect the stream before it passes it on. */
+    response_add_header(x, "X-Accel-Buffering", "no");
+    respond_chunked(x, r->status, r->type);
+}
+
+static bool has_room(const struct http_exchange *x)
+{
+    const struct http_conn *c = x->conn;
+    size_t unread = c->pipeline.first == x ? c->out.len + c->queued : x->response.len;
+    return unread < STREAM_BUFFER_BYTES && !c->closing;
+}
+
+static bool on_write(void *arg, struct span text)
+{
+    respond_chunk(arg, text);
+    return has_room(arg);
+}
+
+static void on_end(void *arg)
+{
+    struct http_exchange *x = arg;
+    x->route_streams = false;
+    respond_chunk(x, SPAN_EMPTY);
+}
+
+static void on_fail(void *arg, int status)
+{
+    struct http_exchange *x = arg;
+    if (x->route_streams) {
+        exchange_cut_off(x);
+    } else if (status == 503) {
+        respond_error(x, status, ERR_BUSY, "try again", "the plugin cannot serve the request now");
+    } else {
+        respond_error(x, status, status == 504 ? ERR_UNKNOWN : ERR_INTERNAL, "",
+                      status == 504 ? "the request timed out" : "the request failed");
+    }
+}
+
+void plugin_resume_stream(struct http_exchange *x)
+{
+    if (x->route_streams && has_room(x)) {
+        route_call_resume(x->route);
+    }
+}
+
+void plugin_release(struct http_exchange *x)
+{
+    if (x->route != NULL) {
+        route_call_release(x->route);
+        x->route = NULL;
+        x->route_streams = false;
+    }
+}
+
+/* ---- Running the route ----------------------------------------------------------------------- */
+
+static bool is_guest_cookie(struct span cookie)
+{
+    const char *equals = memchr(cookie.data, '=', cookie.len);
+    struct span name = span_make(cookie.data, equals != NULL ? (size_t)(equals - cookie.data) : 0);
+    return span_is(name, GUEST_COOKIE) || span_is(name, EARLIER_GUESTS_COOKIE);
+}
+
+/* Appends one line for each cookie except those of the shop, which would let a plugin act as the
+ * guest. */
+static void put_cookies(struct buf *out, struct span list)
+{
+    const char *end = list.data + list.len;
+    for (const char *p = list.data; p < end; p++) {
+        if (*p == ' ' || *p == '\t' || *p == ';') {
+            continue;
+        }
+        const char *stop = memchr(p, ';', (size_t)(end - p));
+        struct span cookie = span_make(p, (size_t)((stop != NULL ? stop : end) - p));
+        if (!is_guest_cookie(cookie)) {
+            buf_printf(out, "cookie:%.*s\n", SPAN_ARG(cookie));
+        }
+        p += cookie.len - 1;
+    }
+}
+
+/* Returns whether a browser may have added this Authorization value from a staff login. */
+static bool is_basic_from_browser(const struct http_exchange *x, struct span value)
+{
+    return http_request_field(&x->in, "sec-fetch-site", 0).data != NULL && value.len > 6 &&
+           text_ieq(span_make(value.data, 6), span_of("Basic "));
+}
+
+/* Appends the headers for struct route_request, without the credentials of the node's users. */
+static void put_request_headers(const struct http_exchange *x, bool logged_in, struct buf *out)
+{
+    const char *head = (const char *)x->in.head.data;
+    for (size_t i = 0; i < x->in.fields_count; i++) {
+        const struct http_field *f = &x->in.fields[i];
+        struct span name = span_make(head + f->name, f->name_len);
+        struct span value = span_make(head + f->value, f->value_len);
+        if (text_ieq(name, span_of("cookie"))) {
+            put_cookies(out, value);
+            continue;
+        }
+        bool login = text_ieq(name, span_of("authorization")) &&
+                     (logged_in || is_basic_from_browser(x, value));
+        if (login || !buf_reserve(out, name.len + value.len + 2)) {
+            continue;
+        }
+        for (size_t k = 0; k < name.len; k++) {
+            char c = name.data[k];
+            out->data[out->len++] = (uint8_t)(c >= 'A' && c <= 'Z' ? c + 32 : c);
+        }
+        buf_put_u8(out, ':');
+        buf_put(out, value.data, value.len);
+        buf_put_u8(out, '\n');
+    }
+}
+
+/* Checks that the user has the route's access level. Otherwise it responds and returns false. */
+static bool check_user(struct http_exchange *x, int access)
+{
+    if (x->user.access >= access) {
+        return true;
+    }
+    bool navigates = span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
+    struct span accept = http_request_field(&x->in, "accept", 0);
+    navigates = navigates || (accept.len >= 9 && memcmp(accept.data, "text/html", 9) == 0);
+    route_call_count(x->route, 401);
+    if (x->user.name.len == 0 && navigates && span_is(x->in.method, "GET")) {
+        page_serve_login(x);
+    } else {
+        respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
+                      "this route needs access `%s`", access_name(access));
+    }
+    return false;
+}
+
+/* Identifies the guest, and gives a new one a cookie. Otherwise it responds and returns false. */
+static bool identify_guest(struct http_exchange *x)
+{
+    if (!shop_is_open(x->conn->server)) {
+        reject(x, 403, ERR_NOPERM, "the shop is disabled on this node");
+        return false;
+    }
+    if (!shop_begin(x)) {
+        return false;
+    }
+    if (!x->shop->had_cookie) {
+        shop_put_cookies(x);
+    }
+    return true;
+}
+
+void plugin_serve(struct http_exchange *x)
+{
+    static const struct route_output output = { on_respond, on_write, on_end, on_fail };
+    const struct route_terms *terms = route_call_terms(x->route);
+    bool logged_in = terms->access > ACCESS_PUBLIC;
+    if (!check_user(x, terms->access) || (terms->guest && !identify_guest(x))) {
+        return;
+    }
+    uint8_t address[16];
+    char address_text[INET6_ADDRSTRLEN];
+    struct span name;
+    struct buf *text = &x->conn->server->route_text;
+    buf_clear(text);
+    proxy_client(x, address);
+    ip_format(address, address_text);
+    put_request_headers(x, logged_in, text);
+    size_t headers_len = text->len;
+    proxy_put_url(x, text);
+    if (text->failed) {
+        buf_free(text);
+        reject(x, 503, ERR_NOMEM, "out of memory");
+        return;
+    }
+    const struct route_request request = {
+        .method = x->in.method,
+        .path = split_path(x, &name),
+        .query = x->in.query,
+        .body = buf_span(&x->in.body),
+        .headers = span_make((const char *)text->data, headers_len),
+        .site = span_make((const char *)text->data + headers_len, text->len - headers_len),
+        .address = span_of(address_text),
+        .user = logged_in ? &x->user : NULL,
+        .guest = terms->guest ? x->shop->guest.customer : NULL,
+    };
+    route_call_run(x->route, &request, &output, x);
+}

@@ -1,0 +1,56 @@
+/* Shows a plugin's page for staff. A browser cannot add the staff login to a link or a form, so the node responds to such a
+ * request with this script. It repeats the request with the login and displays the response. */
+import { publicPath } from "../shared/paths.js";
+import { loginForm, storedLogin } from "./login.js";
+
+/** Saves a response that is not a page, such as a CSV file. @param {Response} response */
+async function download(response) {
+    const link = document.createElement("a");
+    link.href = URL.createObjectURL(await response.blob());
+    link.download = /filename="?([^";]+)/.exec(response.headers.get("Content-Disposition") ?? "")?.[1]
+        ?? new URL(response.url).pathname.split("/").pop() ?? "";
+    link.click();
+    if (!document.querySelector("main")) document.body.append(`${link.download} was downloaded.`);
+}
+
+/** Sends a form with the login, unless it goes to another place than a plugin. @param {SubmitEvent} event */
+function submit(event) {
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    /** @param {string} name */
+    const attribute = (name) => event.submitter?.getAttribute(`form${name}`) ?? form.getAttribute(name) ?? "";
+    const action = new URL(attribute("action"), location.href);
+    if (event.defaultPrevented || attribute("method").toLowerCase() !== "post" || !isPluginUrl(action)) return;
+    event.preventDefault();
+    const data = new FormData(form, event.submitter);
+    const encoded = new URLSearchParams([...data].map(([name, value]) => [name, String(value)]));
+    void open(action.href, { method: "POST", body: attribute("enctype") === "multipart/form-data" ? data : encoded });
+}
+
+/** @param {URL} url */
+const isPluginUrl = (url) => url.origin === location.origin && url.pathname.startsWith(publicPath("/x/"));
+
+/** Requests a URL with the login and displays the response. @param {string} url @param {RequestInit} [init] */
+async function open(url, init) {
+    const login = storedLogin();
+    const response = login && await fetch(url, { ...init, credentials: "omit", headers: { Authorization: login } });
+    if (!response || response.status === 401) return document.body.replaceChildren(loginForm(""));
+    if (!isPluginUrl(new URL(response.url))) return location.assign(response.url);
+    if (response.redirected) history.replaceState(null, "", response.url);
+    const type = response.headers.get("Content-Type") ?? "";
+    if (response.headers.get("Content-Disposition")?.startsWith("attachment")) return download(response);
+    if (type.startsWith("text/html")) {
+        const html = await response.text();
+        document.open();
+        // Unlike other ways to insert HTML, this one runs the page's own scripts.
+        document.write(html);
+        document.close();
+        return window.addEventListener("submit", submit);
+    }
+    if (response.status === 204) return undefined;
+    if (!/^text\/plain|json/.test(type)) return download(response);
+    const text = document.createElement("pre");
+    text.textContent = await response.text();
+    return document.body.replaceChildren(text);
+}
+
+void open(location.href);

@@ -1,0 +1,102 @@
+/* Checks a plugin's command against the manifest in its record. A damaged record permits nothing.
+ */
+#include "policy/plugins/plugin_access.h"
+
+#include <string.h>
+
+#include "base/json_read.h"
+#include "policy/plugins/plugin_store.h"
+
+bool user_is_plugin(const struct policy_user *user)
+{
+    size_t n = strlen(PLUGIN_USER_PREFIX);
+    return user->roles != NULL && user->roles[0] != NULL && user->name.len > n &&
+           memcmp(user->name.data, PLUGIN_USER_PREFIX, n) == 0 &&
+           strcmp(user->roles[0], PLUGIN_ROLE) == 0;
+}
+
+/* Enters the object that comes next, and advances to the value of its member `key`. Returns false
+ * if there is no such object or member. */
+static bool enter_member(struct json_scan *scan, const char *key)
+{
+    struct span skipped;
+    if (json_next(scan) != JSON_OBJECT) {
+        return false;
+    }
+    while (json_next(scan) == JSON_KEY) {
+        if (span_is(scan->text, key)) {
+            return true;
+        }
+        const char *from = scan->p;
+        if (!json_skip(scan, json_next(scan), from, &skipped)) {
+            return false;
+        }
+    }
+    return false;
+}
+
+bool plugin_record_enabled(struct span record)
+{
+    struct json_scan scan;
+    json_scan_init(&scan, record);
+    bool enabled = enter_member(&scan, "enabled") && json_next(&scan) == JSON_TRUE;
+    json_scan_free(&scan);
+    return enabled;
+}
+
+/* Returns whether a name in the record's `needs.commands` refers to `def`. */
+static bool declares(struct span record, const struct registry *r, const struct command_def *def)
+{
+    struct json_scan scan;
+    bool found = false;
+    json_scan_init(&scan, record);
+    if (enter_member(&scan, "manifest") && enter_member(&scan, "needs") &&
+        enter_member(&scan, "commands") && json_next(&scan) == JSON_LIST) {
+        while (!found && json_next(&scan) == JSON_STRING) {
+            found = registry_find(r, scan.text) == def;
+        }
+    }
+    json_scan_free(&scan);
+    return found;
+}
+
+/* Returns whether `def` is a command behind `ctx`. Each of them confines a plugin to its own data.
+ */
+static bool serves_context(const struct registry *r, const struct command_def *def)
+{
+    static const char *const names[] = { COMMAND_QUALIFIER "enqueue",
+                                         COMMAND_QUALIFIER "plugin-get",
+                                         COMMAND_QUALIFIER "plugin-set",
+                                         COMMAND_QUALIFIER "plugin-keys" };
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(names[i] + strlen(COMMAND_QUALIFIER), def->name) == 0) {
+            return registry_find(r, span_of(names[i])) == def;
+        }
+    }
+    return false;
+}
+
+int plugin_check_call(const struct store *s, const struct registry *r,
+                      const struct policy_user *user, const struct command_def *def,
+                      struct error *e)
+{
+    size_t n = strlen(PLUGIN_USER_PREFIX);
+    struct span name = span_make(user->name.data + n, user->name.len - n), record;
+    if (!plugin_record(s, name, &record) || !plugin_record_enabled(record)) {
+        return error_set(e, ERR_NOPERM, "the plugin %.*s is not enabled", SPAN_ARG(name));
+    }
+    if ((def->plugin != NULL && span_is(name, def->plugin)) || serves_context(r, def)) {
+        return 0;
+    }
+    if (def->access == ACCESS_ADMIN) {
+        return error_set(e, ERR_NOPERM, "`%s` needs access `admin`, which no plugin has",
+                         def->name);
+    }
+    if (!declares(record, r, def)) {
+        (void)error_set(e, ERR_NOPERM, "the plugin %.*s may not call `%s`", SPAN_ARG(name),
+                        def->name);
+        error_hint(e, "add it to needs.commands, then install the plugin again");
+        return ERR_NOPERM;
+    }
+    return 0;
+}

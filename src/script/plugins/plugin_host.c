@@ -1,0 +1,394 @@
+/* Keeps one VM for each enabled plugin in step with the committed store.
+ *
+ * When a plugin's record changes, a new VM is loaded and takes all new work. The old VM finishes
+ * the work that it has begun and is then closed. When a plugin is disabled or removed, its tasks
+ * are killed instead. A plugin that fails to load has no VM, and `doctor` shows the error. */
+#define LOG_MODULE "plugin"
+#include "script/plugins/plugin_host.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "policy/plugins/plugin_access.h"
+#include "policy/plugins/plugin_store.h"
+#include "sandbox/chunks.h"
+#include "sandbox/lua_json.h"
+#include "sandbox/secret.h"
+#include "script/files/node_scripts.h"
+#include "script/hooks/hooks.h"
+#include "script/tasks/task.h"
+
+/* The shortest time between two restarts of a plugin that keeps running out of memory. */
+#define RESTART_PAUSE_MS 2000
+/* Loading cannot be interrupted. The policy VM has already loaded the same file in less time. */
+#define LOAD_CPU_MS_MAX  1000
+
+/* ---- Loading one plugin ---------------------------------------------------------------------- */
+
+void plugin_instance_free(struct plugin_instance *p)
+{
+    for (size_t i = 0; i < p->routes_count; i++) {
+        mem_free(p->routes[i].label);
+    }
+    mem_free(p->routes);
+    mem_free(p->outgoing);
+    mem_free(p);
+}
+
+/* [-0, +0] Returns an integer field of the table on top of the stack. MAY_RAISE */
+static uint64_t integer_field(lua_State *L, const char *key)
+{
+    lua_getfield(L, -1, key);
+    uint64_t value = (uint64_t)lua_tointeger(L, -1);
+    lua_pop(L, 1);
+    return value;
+}
+
+/* [-0, +0] Copies the CompiledRoute on top of the stack. MAY_RAISE */
+static void read_route(lua_State *L, const char *plugin, struct plugin_route *route)
+{
+    route->timeout_ms = integer_field(L, "timeout_ms");
+    route->terms.body_bytes_max = (size_t)integer_field(L, "max_body");
+    route->terms.rate = (unsigned)integer_field(L, "rate");
+    lua_getfield(L, -1, "access");
+    route->terms.guest = strcmp(luaL_checkstring(L, -1), "guest") == 0;
+    route->terms.access =
+        route->terms.guest ? ACCESS_PUBLIC : access_parse(span_of(lua_tostring(L, -1)));
+    lua_getfield(L, -2, "method");
+    lua_getfield(L, -3, "path");
+    const char *label =
+        lua_pushfstring(L, "%s /x/%s%s", luaL_checkstring(L, -2), plugin, luaL_checkstring(L, -1));
+    route->label = mem_strndup(label, strlen(label));
+    if (route->label == NULL) {
+        luaL_error(L, "out of memory");
+    }
+    route->terms.key = hash64(label, strlen(label));
+    lua_pop(L, 4);
+}
+
+/* Implements native.loaded(instance), which keeps what C needs of the PluginInstance. */
+static int adopt_instance(lua_State *L)
+{
+    struct vm *vm = script_vm(L);
+    struct plugin_instance *p = vm->plugin;
+    lua_getfield(L, 1, "routes");
+    size_t count = (size_t)lua_rawlen(L, -1);
+    p->routes = mem_zalloc((count + 1) * sizeof *p->routes);
+    if (p->routes == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    p->routes_count = count;
+    for (size_t i = 0; i < count; i++) {
+        lua_rawgeti(L, -1, (lua_Integer)i + 1);
+        read_route(L, vm->name, &p->routes[i]);
+        lua_pop(L, 1);
+    }
+    lua_getfield(L, 1, "commands");
+    for (lua_Integer i = 1; lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
+        command_register(L, vm->name);
+    }
+    lua_getfield(L, 1, "missing_secrets");
+    (void)snprintf(p->missing_secrets, sizeof p->missing_secrets, "%s", lua_tostring(L, -1));
+    lua_getfield(L, 1, "match");
+    p->match = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_getfield(L, 1, "serve");
+    p->serve = luaL_ref(L, LUA_REGISTRYINDEX);
+    route_output_push(L);
+    p->output = luaL_ref(L, LUA_REGISTRYINDEX);
+    return 0;
+}
+
+/* Implements native.redact(text), which returns the text without the plugin's secrets. */
+static int redact_text(lua_State *L)
+{
+    (void)luaL_checkstring(L, 1);
+    secret_redact(L);
+    return 1;
+}
+
+/* Implements native.set_global(name, value), for a global that built-in modules need. */
+static int set_global(lua_State *L)
+{
+    lua_settop(L, 2);
+    sandbox_set_global(L, luaL_checkstring(L, 1));
+    return 0;
+}
+
+/* Returns the profile's entry for a plugin, or NULL. */
+static const struct config_plugin *profile_entry(const struct config *profile, const char *name)
+{
+    for (size_t i = 0; profile != NULL && i < profile->plugins_count; i++) {
+        if (strcmp(profile->plugins[i].name, name) == 0) {
+            return &profile->plugins[i];
+        }
+    }
+    return NULL;
+}
+
+/* [-0, +1] Pushes the `native` table that the runtime's plugin_loader() expects. MAY_RAISE */
+static void push_native(lua_State *L, const struct vm *vm)
+{
+    const struct config *profile = vm->scripts->plugins->profile;
+    const struct config_plugin *entry = vm->profile;
+    lua_newtable(L);
+    chunks_open(L);
+    lua_setfield(L, -2, "chunks");
+    lua_pushcfunction(L, adopt_instance);
+    lua_setfield(L, -2, "loaded");
+    lua_pushcfunction(L, redact_text);
+    lua_setfield(L, -2, "redact");
+    lua_pushcfunction(L, set_global);
+    lua_setfield(L, -2, "set_global");
+    lua_pushstring(L, profile != NULL ? profile->web.url : NULL);
+    lua_setfield(L, -2, "site");
+    lua_newtable(L);
+    for (size_t i = 0; entry != NULL && i < entry->secrets_count; i++) {
+        secret_push(L, entry->secrets[i].name, span_of(entry->secrets[i].value));
+        lua_setfield(L, -2, entry->secrets[i].name);
+    }
+    lua_setfield(L, -2, "secrets");
+}
+
+/* Creates the coroutine that loads the plugin whose record is l->text. Runs in protected mode. */
+static int begin_load(lua_State *L)
+{
+    struct script_load *l = lua_touserdata(L, 1);
+    l->co = lua_newthread(L);
+    lua_setfield(L, LUA_REGISTRYINDEX, "loading");
+    push_runtime(L, "plugin_loader");
+    lua_json_decode(L, l->text);
+    plugin_push_files(L, cluster_store(l->vm->scripts->cluster), span_of(l->vm->name),
+                      (int64_t)integer_field(L, "revision"));
+    lua_setfield(L, -2, "files");
+    push_native(L, l->vm);
+    lua_call(L, 2, 1);
+    lua_xmove(L, l->co, 1);
+    return 0;
+}
+
+/* Sets the URLs that the plugin may request. Unlike a script, it may not request the URLs of
+ * webhooks. Returns false if memory runs out. */
+static bool set_outgoing(struct vm *vm)
+{
+    const struct config *profile = vm->scripts->plugins->profile;
+    const struct config_plugin *entry = vm->profile;
+    size_t count = profile != NULL ? profile->outgoing.addresses_count : 0;
+    const char **all = vm->plugin->outgoing = mem_zalloc((count + 1) * sizeof *all);
+    for (size_t i = 0; all != NULL && i < count; i++) {
+        all[i] = profile->outgoing.addresses[i].url;
+    }
+    vm->outgoing = entry != NULL && entry->narrowed ? (const char *const *)entry->outgoing : all;
+    return all != NULL;
+}
+
+/* Gives a new VM its instance and its user, and runs the plugin's plugin.lua in it. */
+static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
+{
+    static const char *const roles[] = { PLUGIN_ROLE, NULL };
+    struct script_load l = { .vm = vm, .text = record, .budget = SCRIPT_LOAD_INSTRUCTIONS };
+    struct plugin_instance *p = vm->plugin = mem_zalloc(sizeof *p);
+    vm->profile = profile_entry(vm->scripts->plugins->profile, vm->name);
+    if (p == NULL || !set_outgoing(vm)) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    (void)snprintf(p->user_name, sizeof p->user_name, PLUGIN_USER_PREFIX "%s", vm->name);
+    p->user = (struct policy_user){ .name = span_of(p->user_name),
+                                    .access = ACCESS_OPERATOR,
+                                    .roles = roles };
+    p->vm = vm;
+    vm->user = &p->user;
+    vm->sandbox.cpu_ms_max = LOAD_CPU_MS_MAX;
+    int code = vm_protected(vm, begin_load, &l, e);
+    code = code != 0 ? code : script_load_step(&l, true, e);
+    vm->sandbox.cpu_ms_max = PLUGIN_BLOCKING_MS_MAX;
+    return code;
+}
+
+/* Loads the plugin of a slot from its record, and retires the version that was running. */
+static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span record)
+{
+    struct error e;
+    struct vm *old = slot->vm, *vm = vm_new(s, VM_PLUGIN, slot->name, &e);
+    slot->fingerprint = hash64(record.data, record.len);
+    slot->loaded_ms = s->env->ops->mono_ms(s->env);
+    slot->vm = NULL;
+    if (vm != NULL) {
+        vm->loading = true;
+        vm->loaded_ms = s->env->ops->wall_ms(s->env);
+        /* A restart must not renew the plugin's allowance of CPU time. */
+        vm->cpu_paid_ns = old != NULL ? old->cpu_paid_ns : 0;
+        if (run_plugin_file(vm, record, &e) == 0) {
+            slot->vm = vm;
+        } else {
+            vm_retire(vm);
+        }
+    }
+    if (old != NULL) {
+        vm_retire(old);
+    }
+    if (slot->vm == NULL) {
+        (void)snprintf(slot->error, sizeof slot->error, "%s", e.message);
+        log_error("%s failed to load, so its routes, jobs and timers do not run: %s", slot->name,
+                  e.message);
+        return;
+    }
+    vm->loading = false;
+    hooks_activate(vm);
+    log_info("%s is running", slot->name);
+    if (vm->plugin->missing_secrets[0] != 0) {
+        log_warn("%s: the profile lacks these secrets: %s", slot->name,
+                 vm->plugin->missing_secrets);
+    }
+}
+
+/* ---- Following the store --------------------------------------------------------------------- */
+
+struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name)
+{
+    struct plugin_slot *slot = s->plugins->slots;
+    while (slot != NULL && !span_is(name, slot->name)) {
+        slot = slot->next;
+    }
+    return slot;
+}
+
+/* Kills the tasks of all versions of a plugin, and retires them. */
+static void stop_plugin(struct scripts *s, const char *name)
+{
+    for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        if (vm->plugin != NULL && strcmp(vm->name, name) == 0) {
+            vm->plugin->stopped = true;
+            vm_retire(vm);
+        }
+    }
+    for (struct task *t = s->tasks; t != NULL; t = t->next) {
+        if (t->vm->plugin != NULL && t->vm->plugin->stopped) {
+            task_kill(t, "the plugin was disabled or removed");
+        }
+    }
+    log_info("%s has stopped", name);
+}
+
+/* Adds a slot for an enabled plugin that has none. It is a callback of store_keys(). */
+static bool add_missing_slot(void *arg, const struct kv *kv)
+{
+    struct scripts *s = arg;
+    size_t skip = strlen(PLUGIN_RECORD_PREFIX);
+    struct span name = span_make(kv->key.data + skip, kv->key.len - skip);
+    if (plugin_slot_find(s, name) == NULL && plugin_record_enabled(kv->value)) {
+        struct plugin_slot *slot = mem_must_alloc(sizeof *slot), **end = &s->plugins->slots;
+        *slot = (struct plugin_slot){ 0 };
+        (void)snprintf(slot->name, sizeof slot->name, "%.*s", SPAN_ARG(name));
+        while (*end != NULL) {
+            end = &(*end)->next;
+        }
+        *end = slot;
+    }
+    return true;
+}
+
+/* Loads, replaces and stops plugins until they match the committed store. */
+static void synchronize(void *arg)
+{
+    struct scripts *s = arg;
+    bool changed = false;
+    if (s->halting) {
+        return;
+    }
+    struct store *store = cluster_store(s->cluster);
+    store_rewind(store);
+    s->plugins->generation = plugins_generation(store);
+    store_keys(store, span_of(PLUGIN_RECORD_PREFIX), SPAN_EMPTY, add_missing_slot, s);
+    for (struct plugin_slot **at = &s->plugins->slots; *at != NULL;) {
+        struct plugin_slot *slot = *at;
+        struct span record;
+        if (!plugin_record(store, span_of(slot->name), &record) || !plugin_record_enabled(record)) {
+            stop_plugin(s, slot->name);
+            *at = slot->next;
+            mem_free(slot);
+            changed = true;
+            continue;
+        }
+        if (slot->fingerprint != hash64(record.data, record.len)) {
+            load_slot(s, slot, record);
+            changed = true;
+        }
+        at = &slot->next;
+    }
+    store_replay(store);
+    struct error e;
+    if (changed && commands_publish(s, &e) != 0) {
+        log_error("cannot register the commands of plugins: %s", e.message);
+    }
+}
+
+void scripts_update_plugins(struct scripts *s)
+{
+    /* A leader may see a change that is not committed yet. The next commit then checks again. */
+    if (s->cluster != NULL &&
+        plugins_generation(cluster_store(s->cluster)) != s->plugins->generation) {
+        s->env->ops->timer_start(s->plugins->sync, 0);
+    }
+}
+
+/* Schedules a fresh VM for each plugin that ran out of memory, because a leak would never heal. */
+static void restart_exhausted(struct scripts *s, uint64_t now_ms)
+{
+    for (struct plugin_slot *slot = s->plugins->slots; slot != NULL; slot = slot->next) {
+        if (slot->vm != NULL && slot->vm->exhausted &&
+            now_ms >= slot->loaded_ms + RESTART_PAUSE_MS) {
+            log_error("%s reached its memory limit and is being restarted, which resets its "
+                      "variables",
+                      slot->name);
+            slot->exhausted_ms = now_ms;
+            slot->fingerprint = 0;
+            s->env->ops->timer_start(s->plugins->sync, 0);
+        }
+    }
+}
+
+void plugin_host_tick(struct scripts *s)
+{
+    uint64_t now_ms = s->env->ops->mono_ms(s->env);
+    for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        if (vm->plugin != NULL) {
+            route_calls_expire(vm->plugin, now_ms);
+        }
+    }
+    for (struct task *t = s->tasks; t != NULL; t = t->next) {
+        bool idle_timer = t->handler != NULL && t->state == TASK_BLOCKED;
+        if (idle_timer && t->vm->plugin != NULL && t->vm->retired) {
+            task_kill(t, "its plugin was replaced");
+        }
+    }
+    restart_exhausted(s, now_ms);
+}
+
+struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile)
+{
+    struct plugin_host *host = mem_zalloc(sizeof *host);
+    if (host == NULL || (host->sync = s->env->ops->timer_new(s->env, synchronize, s)) == NULL) {
+        mem_free(host);
+        return NULL;
+    }
+    host->profile = profile;
+    return host;
+}
+
+void plugin_host_free(struct scripts *s)
+{
+    struct plugin_host *host = s->plugins;
+    if (host == NULL) {
+        return;
+    }
+    while (host->slots != NULL) {
+        struct plugin_slot *next = host->slots->next;
+        mem_free(host->slots);
+        host->slots = next;
+    }
+    s->env->ops->timer_free(host->sync);
+    mem_free(host);
+}

@@ -1,0 +1,77 @@
+/* Runs the script half of the enabled plugins: their routes, jobs, timers and node commands. Each
+ * plugin has its own VM, and lua/node/plugin_host.lua builds its environment. */
+#ifndef USHER_SCRIPT_PLUGIN_HOST_H
+#define USHER_SCRIPT_PLUGIN_HOST_H
+
+#include "base/log.h"
+#include "script/route_call.h"
+#include "script/tasks/script_vm.h"
+
+#define STATUS_CLASSES 4 /* 2xx to 5xx */
+
+struct plugin_route {
+    char *label; /* The method and the path, such as "GET /x/crm/orders/:id". */
+    struct route_terms terms;
+    uint64_t timeout_ms;
+    uint64_t responses[STATUS_CLASSES], busy_ns;
+    uint64_t failures, failed_ms; /* `failed_ms` is the monotonic time of the last failure. */
+    struct log_limit log_limit;
+    char last_error[ERROR_MESSAGE_BYTES];
+};
+
+/* One loaded version of a plugin. It lives as long as its VM. */
+struct plugin_instance {
+    struct vm *vm;
+    struct policy_user user;
+    char user_name[ID_BYTES_MAX];
+    const char **outgoing;    /* The URLs in the profile's `outgoing`, NULL-terminated. */
+    int match, serve, output; /* Registry references to what a route call needs. */
+    struct plugin_route *routes;
+    size_t routes_count;
+    struct route_call *calls; /* The calls whose task is running. */
+    size_t calls_count;
+    char missing_secrets[ERROR_HINT_BYTES]; /* Their names, separated by commas, or "". */
+    bool stopped; /* The plugin was disabled or removed, so none of its code may run. */
+};
+
+/* An enabled plugin. */
+struct plugin_slot {
+    struct plugin_slot *next;
+    char name[PLUGIN_NAME_BYTES_MAX + 1];
+    uint64_t fingerprint;  /* A hash of the record that was loaded, or 0 to load it again. */
+    struct vm *vm;         /* NULL if it failed to load. */
+    uint64_t exhausted_ms; /* Monotonic time of its last restart for lack of memory, or 0. */
+    uint64_t loaded_ms;    /* Monotonic time of the last attempt to load it. */
+    char error[ERROR_MESSAGE_BYTES];
+};
+
+struct plugin_host {
+    struct plugin_slot *slots;
+    uint64_t generation; /* The generation of the store that `slots` reflect. */
+    struct env_timer *sync;
+    const struct config *profile; /* May be NULL. */
+};
+
+/* ---- plugin_host.c --------------------------------------------------------------------------- */
+
+/* Returns NULL if memory runs out. */
+struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile);
+void plugin_host_free(struct scripts *s);
+void plugin_instance_free(struct plugin_instance *p);
+/* Enforces timeouts, closes replaced versions and restarts plugins that ran out of memory. */
+void plugin_host_tick(struct scripts *s);
+struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name);
+
+/* ---- route_call.c ---------------------------------------------------------------------------- */
+
+/* [-0, +1] Pushes the RouteOutput table of lua/node/plugin_http.lua. MAY_RAISE */
+void route_output_push(lua_State *L);
+/* Kills the calls that have exceeded their timeout. */
+void route_calls_expire(struct plugin_instance *p, uint64_t now_ms);
+
+/* ---- plugin_status.c ------------------------------------------------------------------------- */
+
+/* Implements node.plugin_problems(), which returns a list of { plugin, kind, text }. */
+int node_plugin_problems(lua_State *L);
+
+#endif

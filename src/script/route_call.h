@@ -1,0 +1,75 @@
+/* The interface through which the HTTP server calls the routes of plugins
+ * (docs/guides/plugin-routes.md).
+ *
+ * A call begins when the head of a request has arrived, and from then on uses one version of its
+ * plugin, even if that version is replaced. */
+#ifndef USHER_SCRIPT_ROUTE_CALL_H
+#define USHER_SCRIPT_ROUTE_CALL_H
+
+#include "base/buf.h"
+#include "base/error.h"
+#include "command/request.h"
+
+struct route_call;
+struct scripts;
+
+/* Who may call a route, and within which limits. */
+struct route_terms {
+    int access; /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
+    bool guest;
+    size_t body_bytes_max;
+    unsigned rate; /* The requests per minute from one address, or 0 for no limit. */
+    uint64_t key;  /* A hash that identifies the route in all versions of its plugin. */
+};
+
+struct route_request {
+    struct span method, body;
+    struct span path, query;        /* Still percent-encoded. The path is what follows /x/NAME. */
+    struct span headers;            /* One "name:value\n" for each header, with lowercase names. */
+    struct span address;            /* The client's IP address. */
+    struct span site;               /* The node's public URL, without a trailing slash. */
+    const struct policy_user *user; /* NULL unless the route needs a login. */
+    const char *guest;              /* The guest's customer ID, or NULL. */
+};
+
+struct route_response {
+    int status;
+    const char *type;    /* The content type, or NULL. */
+    struct span headers; /* Validated lines that each end in CRLF. */
+    struct span body;
+    bool streams;    /* The body follows through write(). */
+    bool sets_cache; /* `headers` contains Cache-Control. */
+};
+
+/* The callbacks that receive a response. Each of them may release the call. */
+struct route_output {
+    void (*respond)(void *arg, const struct route_response *r);
+    /* Sends a part of a stream. After false, the route waits for route_call_resume(). */
+    bool (*write)(void *arg, struct span text);
+    void (*end)(void *arg); /* The stream is complete. */
+    /* The route has failed, before respond() or during its stream. `status` is 500, 503 or 504. The
+     * details have been logged and are not for the client. */
+    void (*fail)(void *arg, int status);
+};
+
+#define ROUTE_ALLOW_BYTES 64
+
+/* Finds the route for a request. Returns 0 and a call that the caller must release, ERR_NOTFOUND,
+ * or ERR_NOTREADY if the plugin is enabled but is not running on this node. With ERR_NOTFOUND,
+ * `allow` receives the methods that the path has, which may be none. */
+int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
+                   struct route_call **out, char allow[ROUTE_ALLOW_BYTES]);
+const struct route_terms *route_call_terms(const struct route_call *c);
+/* Runs the route with a copy of `r`. The callbacks may run before this function returns. */
+void route_call_run(struct route_call *c, const struct route_request *r,
+                    const struct route_output *output, void *arg);
+void route_call_resume(struct route_call *c);
+/* Counts a response that the server sent instead of running the route. */
+void route_call_count(struct route_call *c, int status);
+/* Ends the callbacks. A stream is stopped, but any other route runs to its end. */
+void route_call_release(struct route_call *c);
+
+/* Appends the metrics of plugins and their routes in the Prometheus text format. */
+void plugin_metrics_write(const struct scripts *s, struct buf *out);
+
+#endif
