@@ -14,8 +14,8 @@ end
 -- Returns the event of a place, which may also be a seat, or a table as tx:take accepts it.
 local function event_of(place) return place.event or (place.seat or place.area).event end
 
---- Returns the questions that apply to some places: `order` has those of the order, and `ticket[event]` those of each ticket
---- at that event. Each is a table from names to questions.
+--- Returns the questions that apply to some places: `order` has those of the order, and `ticket[event]` those of
+--- each ticket at that event. Each is a table from names to questions.
 local function questions_for(tx, places)
     local asked = { order = {}, ticket = {}, any = false }
     for _, place in ipairs(places) do

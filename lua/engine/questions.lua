@@ -139,7 +139,9 @@ local function common_error(spec)
     if not M.is_label(spec.label) or not M.is_label(spec.help) then
         return 'label and help must be strings, or tables such as { en = "Meal", de = "Essen" }'
     end
-    if spec.per ~= nil and spec.per ~= "order" and spec.per ~= "ticket" then return 'per must be "order" or "ticket"' end
+    if spec.per ~= nil and spec.per ~= "order" and spec.per ~= "ticket" then
+        return 'per must be "order" or "ticket"'
+    end
     if spec.required ~= nil and type(spec.required) ~= "boolean" then return "required must be true or false" end
     if spec.show ~= nil and type(spec.show) ~= "function" then return "show must be a function" end
 end

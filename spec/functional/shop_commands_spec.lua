@@ -10,7 +10,8 @@ return policy {
     questions = { { "pay", "amount", required = true } },
     price = function(_, ask) return ask.answers.pay or 900 end,
     commands = {
-        command { name = "wish", args = { { "text", "string" }, { "who", "customer" }, { "more", "string", optional = true } },
+        command { name = "wish",
+            args = { { "text", "string" }, { "who", "customer" }, { "more", "string", optional = true } },
             options = { staff = "bool" }, guest = { args = { "text", "more" }, customer = "who" },
             run = function(tx, req) return { who = req.who, guest = tx.user.guest, roles = #tx.user.roles } end },
         command { name = "peek", read = "linearizable", args = { { "who", "customer" }, { "order", "order" } },
@@ -38,7 +39,8 @@ describe("a guest at a follower", function()
     setup(function()
         local port = cluster.free_port(2)
         web = curl.new(port)
-        c = cluster.new { n = 2, profile = ('web = { listen = "localhost:%d", guest_limits = { seats = 7 } }'):format(port) }
+        c = cluster.new { n = 2,
+            profile = ('web = { listen = "localhost:%d", guest_limits = { seats = 7 } }'):format(port) }
         node = 3 - c:leader()
         c:must(1, "add-event", "1", '[{"row":"A","seats":20}]')
         c:must(1, "deploy-policy", POLICY)

@@ -60,7 +60,7 @@ describe("questions", function()
     it("reach prices, rules and hooks from hold, book and best", function()
         local h = house()
         for i, line in ipairs { "hold 1 ann A1 A2", "book 1 bob A3 A4", "best 1 cy 2" } do
-            local order = h:grants(line .. ([[ --answers '{"pay":%d,"tickets":[{"meal":"fish"},{}]}']]):format(i * 1000))
+            local order = h:grants(([[%s --answers '{"pay":%d000,"tickets":[{"meal":"fish"},{}]}']]):format(line, i))
             assert.same({ i * 2000 + 100, "fish" }, { order.price, order.ticket_answers[1].meal })
             assert.same({ pay = i * 1000 }, h:get "seen")
         end
@@ -163,11 +163,13 @@ describe("the forms for guests", function()
 
     it("are derived from the definitions of the commands", function()
         local h = house { policy = FORMS }
-        assert.same({ { route = "ballot", title = "Enter the ballot", contact = true, values = { event = "1" }, fields = {
+        local fields = {
             { name = "count", type = "number", label = "Tickets", required = true },
             { name = "day", type = "choice", label = "Day", required = false, default = "sun",
                 choices = { { value = "sat", label = "sat" }, { value = "sun", label = "sun" } } },
-        } } }, h:grants "guest-forms 1")
+        }
+        assert.same({ { route = "ballot", title = "Enter the ballot", contact = true, values = { event = "1" },
+            fields = fields } }, h:grants "guest-forms 1")
         assert.same({}, h:grants "guest-forms 2")
     end)
 

@@ -12,6 +12,7 @@
 ---@field stream? boolean The response is a stream of server-sent events.
 ---@field command? string The command that the route runs. Its definition describes `arguments` and the errors.
 ---@field arguments? string The names of the accepted query parameters or body fields, separated by spaces.
+--- The default is what the command's `guest` declaration allows.
 ---@field body? string The type of a request body that does not consist of a command's arguments.
 ---@field cached? boolean The response has an ETag.
 ---@field paged? boolean A long list continues at the URL in the Link header.
@@ -75,27 +76,27 @@ local routes = {
     { "POST", "/shop/key", "shopSetKey", summary = "Continue as the guest with this key", response = "GuestKeyAccepted",
         description = "Sets the guest cookie, so that a buyer can use another device.", body = "GuestKey" },
     { "POST", "/shop/hold", "shopHold", summary = "Hold seats", response = "GuestOrder",
-        command = "hold", arguments = "event seats code" },
+        command = "hold" },
     { "POST", "/shop/best", "shopBest", summary = "Hold the best available seats", response = "GuestOrder",
-        command = "best", arguments = "events count tickets category split code" },
+        command = "best" },
     { "POST", "/shop/book", "shopBook", summary = "Book seats to pay for at the door", response = "GuestOrder",
         description = "Not allowed if `web.checkout` is set.",
-        command = "book", arguments = "event seats code contact" },
+        command = "book" },
     { "POST", "/shop/set-seats", "shopSetSeats", summary = "Replace the seats of a hold", response = "GuestOrder",
-        command = "set-seats", arguments = "order seats code" },
+        command = "set-seats" },
     { "POST", "/shop/extend", "shopExtend", summary = "Extend a hold", response = "GuestOrder",
-        command = "extend", arguments = "order" },
+        command = "extend" },
     { "POST", "/shop/release", "shopRelease", summary = "Release a hold, or some of its seats", response = "GuestOrder",
-        command = "release", arguments = "order seats" },
+        command = "release" },
     { "POST", "/shop/confirm", "shopConfirm", summary = "Book a hold to pay for at the door", response = "GuestOrder",
         description = "Not allowed if `web.checkout` is set.",
-        command = "confirm", arguments = "order price code contact" },
+        command = "confirm" },
     { "POST", "/shop/contact", "shopSetContact", summary = "Store contact details with a hold", response = "GuestOrder",
-        command = "set-order", arguments = "order contact" },
+        command = "set-order" },
     { "POST", "/shop/wait", "shopWait", summary = "Join a waiting list", response = "Wait|GuestOrder",
-        command = "wait", arguments = "event count tickets category code" },
+        command = "wait" },
     { "POST", "/shop/leave", "shopLeave", summary = "Leave a waiting list", response = "Wait",
-        command = "unwait", arguments = "event" },
+        command = "unwait" },
 }
 
 --- The webhook messages: { type, type of `data`, when it is sent }.
