@@ -21,6 +21,7 @@ nav:
       - Run a venue:
           - guides/seating-plans.md
           - guides/shop.md
+          - guides/guests.md
           - guides/box-office.md
           - guides/tickets.md
           - guides/going-online.md

@@ -15,5 +15,6 @@ require "node.api.types.cluster"
 require "node.api.types.interfaces"
 require "node.api.types.jobs"
 require "node.api.types.plugin_data"
+require "node.api.types.guests"
 
 return require("node.api.declare").types
