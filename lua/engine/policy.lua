@@ -272,7 +272,7 @@ local function rules_by_verb(rules)
 end
 
 local HOOKS = { take = true, confirm = true, reseat = true, release = true, cancel = true,
-    expire = true, split = true, give = true, booked = true, tick = true, forget = true }
+    expire = true, split = true, give = true, booked = true, pay = true, refund = true, tick = true, forget = true }
 M.HOOKS = HOOKS
 -- These hooks are not tied to an event, so rulesets cannot have them.
 local POLICY_ONLY_HOOKS = { tick = true, forget = true }

@@ -205,6 +205,10 @@ end
 ---@type fun(f: function): string
 M.where = nil
 
+--- Makes the following instructions count toward the rule with this name. The VM sets this field.
+---@type fun(name: string)
+M.begin_rule = nil
+
 local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
 -- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
@@ -308,6 +312,7 @@ local function judge_at(tx, ask, event, trace)
     for i = 1, #rules do
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
+            M.begin_rule(rule.name)
             local denial = rule.seat and judge_seats(tx, ask, rule)
             if not denial and rule.check then
                 denial = check_result(rule, pcall(rule.check, tx, ask))
@@ -536,6 +541,7 @@ function M.filter(tx, ask, seat)
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
     for _, rule in ipairs(rules) do
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
+            M.begin_rule(rule.name)
             local ok, yes = pcall(rule.seat, tx, ask, seat)
             if not ok then raised_denial(rule, "seat", yes) end
             if not ok or not yes then return false, rule.name end

@@ -141,7 +141,7 @@ describe("pay", function()
 
     for _, ending in ipairs { "release", "expiry" } do
         it(("is owed back after the %s of a hold"):format(ending), function()
-            local h = house 'hooks = { expire = function() error "broken" end }'
+            local h = house(ending == "expiry" and 'hooks = { refund = function() error "broken" end }' or nil)
             h:play "o = hold 1 ann A1"
             h:grants("pay $o 400 --method card", { status = "held", balance = 600 })
             if ending == "release" then h:grants "release $o" else pcall(h.pass, h, "1h") end

@@ -3,6 +3,7 @@
 
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/order_money.h"
 
 static struct span expiring_id(struct policy *p)
 {
@@ -49,6 +50,32 @@ static bool has_expire_hook(const struct policy *p)
     return p->plugins.hooks_count[HOOK_EXPIRE] > 0;
 }
 
+static int refund_expired_order(lua_State *L)
+{
+    money_refund_surplus(L, expiring_id(vm_of(L)), false);
+    return 0;
+}
+
+static int refund_entry(lua_State *L) { return engine_catch_errors(L, refund_expired_order); }
+
+static bool is_partly_paid(struct policy *p)
+{
+    const struct order *o = store_order(p->store, expiring_id(p));
+    return o != NULL && !order_live(o) && order_account(p->store, o).paid > 0;
+}
+
+/* Records that the payments of an expired hold are owed back. If a `refund` hook fails, the refund
+ * is recorded without hooks, because the money is owed in any case. */
+static void refund_payments(struct policy *p)
+{
+    bool hooks = p->active.hooks;
+    for (int attempt = 0; attempt < 2 && is_partly_paid(p); attempt++) {
+        engine_run_hook(p, refund_entry, HOOK_REFUND, 0);
+        p->active.hooks = false;
+    }
+    p->active.hooks = hooks;
+}
+
 /* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
 static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint64_t now_ms,
                           uint64_t index)
@@ -66,6 +93,7 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
     for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
         engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);
     }
+    refund_payments(p);
     waiting_serve(p);
     engine_end(p);
     policy_response_free(&out);

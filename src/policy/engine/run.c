@@ -6,10 +6,12 @@
  * - The budget hook suspends the coroutine in the middle of a script. It is replaced, not resumed.
  * - An error escapes because memory or C stack ran out. The coroutine is dead and is replaced. */
 #include <lauxlib.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "policy/engine/engine.h"
 #include "policy/response/response.h"
+#include "policy/rules/rules.h"
 
 /* ---- The coroutine ---- */
 
@@ -47,15 +49,22 @@ static uint64_t cpu_ms_max(struct policy *p)
                                                     : engine_of(p)->operator_ms_max;
 }
 
-static void set_budget_error(const struct sandbox *sb, uint64_t budget, struct error *e)
+static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
 {
+    const struct sandbox *sb = &p->sb;
+    const struct rule_cost *rule = rules_costliest(p);
+    char culprit[sizeof rule->name + 64] = "";
+    if (rule != NULL) {
+        (void)snprintf(culprit, sizeof culprit, "; the rule '%s' ran %u%% of the instructions",
+                       rule->name, (unsigned)(rule->instructions * 100 / sb->spent));
+    }
     const char *where = sb->where[0] != 0 ? sb->where : "its start";
     if (sb->spent <= budget && sb->cpu_ms_max != 0) {
-        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of CPU time at %s",
-                        (unsigned long long)sb->cpu_ms_max, where);
+        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of CPU time at %s%s",
+                        (unsigned long long)sb->cpu_ms_max, where, culprit);
     } else {
-        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu instructions at %s",
-                        (unsigned long long)budget, where);
+        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu instructions at %s%s",
+                        (unsigned long long)budget, where, culprit);
     }
     error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
@@ -81,6 +90,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     p->sb.cpu_ms_max = cpu_ms_max(p);
     p->plugins.exhausted = false;
     sandbox_arm(&p->sb, co, budget);
+    rules_reset_costs(p);
     int status = lua_resume(co, p->sb.L, 0, &results);
     sandbox_disarm(co);
     engine->no_memory = engine->no_memory || p->sb.no_memory;
@@ -90,7 +100,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
         return 0;
     }
     if (p->sb.over) {
-        set_budget_error(&p->sb, budget, e);
+        set_budget_error(p, budget, e);
     } else {
         const char *why = lua_type(co, -1) == LUA_TSTRING ? lua_tostring(co, -1) : "unknown error";
         (void)error_set(e, ERR_INTERNAL, "%s", why);

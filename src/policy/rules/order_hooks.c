@@ -149,7 +149,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
         other = push_remaining_order(L, order);
     }
-    if (hook != HOOK_BOOKED) {
+    if (hook != HOOK_BOOKED && hook != HOOK_PAY && hook != HOOK_REFUND) {
         push_removed_places(L, order, removed);
         list = lua_gettop(L);
     }
@@ -172,23 +172,6 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     lua_settop(L, top);
 }
 
-/* Returns whether the order at stack index `order` exists and is booked. */
-static bool is_booked(lua_State *L, int order)
-{
-    const struct object *object = object_check(L, order, OBJECT_ORDER);
-    const struct order *o = store_order(vm_store(L), span_make(object->id, object->id_len));
-    return o != NULL && o->status == ORDER_BOOKED;
-}
-
-static bool has_booked_hook(const struct policy *p)
-{
-    bool any = p->plugins.hooks_count[HOOK_BOOKED] > 0;
-    for (size_t i = 0; !any && i < p->active.sets_count; i++) {
-        any = p->active.sets[i].hooks[HOOK_BOOKED] != LUA_NOREF;
-    }
-    return any;
-}
-
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -196,13 +179,7 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
         return;
     }
     order = lua_absindex(L, order);
-    /* If a `take` hook confirms a hold, that confirmation runs `booked`. */
-    bool booked =
-        (hook == HOOK_TAKE || hook == HOOK_CONFIRM) && has_booked_hook(p) && is_booked(L, order);
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
-    if (booked && is_booked(L, order)) {
-        run_turns(L, HOOK_BOOKED, order, NULL, 0, 0, p->plugins.hooks_count[HOOK_BOOKED]);
-    }
 }
 
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)

@@ -9,8 +9,66 @@
 #include "policy/rules/rules.h"
 
 #include <lauxlib.h>
+#include <string.h>
 
 #include "policy/vm/vm_values.h"
+
+/* ---- Attributing the budget to rules ---- */
+
+/* Adds the instructions used since the last call to the cost of the running rule. If the list is
+ * full, the rule replaces the cheapest one. */
+static void charge_running_rule(struct policy *p)
+{
+    struct rule_costs *c = &p->rule_state.costs;
+    uint64_t used = p->sb.spent - c->running.instructions;
+    c->running.instructions = p->sb.spent;
+    if (used == 0 || c->running.name[0] == 0) {
+        return;
+    }
+    size_t cheapest = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        if (strcmp(c->list[i].name, c->running.name) == 0) {
+            c->list[i].instructions += used;
+            return;
+        }
+        cheapest = c->list[i].instructions < c->list[cheapest].instructions ? i : cheapest;
+    }
+    if (c->count < RULE_COSTS_MAX || c->list[cheapest].instructions < used) {
+        struct rule_cost *cost = &c->list[c->count < RULE_COSTS_MAX ? c->count++ : cheapest];
+        *cost = c->running;
+        cost->instructions = used;
+    }
+}
+
+/* begin_rule(name) makes the following instructions count toward this rule. */
+static int begin_rule(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    struct rule_cost *running = &p->rule_state.costs.running;
+    size_t len;
+    const char *name = luaL_checklstring(L, 1, &len);
+    charge_running_rule(p);
+    len = len < sizeof running->name ? len : sizeof running->name - 1;
+    while (len > 0 && (name[len] & 0xc0) == 0x80) { /* Do not cut a UTF-8 character in half. */
+        len--;
+    }
+    memcpy(running->name, name, len);
+    running->name[len] = 0;
+    return 0;
+}
+
+const struct rule_cost *rules_costliest(struct policy *p)
+{
+    const struct rule_costs *c = &p->rule_state.costs;
+    const struct rule_cost *most = NULL;
+    charge_running_rule(p);
+    for (size_t i = 0; i < c->count; i++) {
+        most = most == NULL || c->list[i].instructions > most->instructions ? &c->list[i] : most;
+    }
+    return most != NULL && most->instructions >= p->sb.spent / 4 ? most : NULL;
+}
+
+/* ---- Calling Lua ---- */
 
 /* Returns a registry reference to the function `name` in the table on top. [-0, +0] */
 static int ref_function(lua_State *L, const char *name)
@@ -24,6 +82,8 @@ static int ref_function(lua_State *L, const char *name)
 void rules_open(lua_State *L)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
+    lua_pushcfunction(L, begin_rule);
+    lua_setfield(L, -2, "begin_rule");
     rule_state->complete = ref_function(L, "complete");
     rule_state->judge = ref_function(L, "judge");
     rule_state->filter = ref_function(L, "filter");
@@ -50,7 +110,15 @@ void rules_call(lua_State *L, int args, int results)
                    "that calls them",
                    POLICY_JUDGE_DEPTH_MAX);
     }
-    rules_call_nested(L, args, results, &p->rule_state.depth);
+    struct rule_cost *running = &p->rule_state.costs.running, caller = *running;
+    p->rule_state.depth++;
+    int status = lua_pcall(L, args, results, 0);
+    p->rule_state.depth--;
+    charge_running_rule(p);
+    memcpy(running->name, caller.name, sizeof caller.name);
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
 }
 
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,

@@ -41,6 +41,15 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
 /* Stores references to the functions of engine/rule_runner.lua, whose table is on top. [-0, +0] */
 void rules_open(lua_State *L);
 
+/* Forgets the costs of the rules. Call it at the start of each run. */
+static inline void rules_reset_costs(struct policy *p)
+{
+    p->rule_state.costs.count = 0;
+    p->rule_state.costs.running = (struct rule_cost){ .instructions = 0 };
+}
+/* Returns the rule that has used the most instructions in this run, or NULL if none used many. */
+const struct rule_cost *rules_costliest(struct policy *p);
+
 /* Sets `*judge` if any event of the places has rules for `verb`, and `*price` if any has a price
  * function or charges. */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,

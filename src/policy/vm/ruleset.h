@@ -33,7 +33,9 @@ enum hook {
     HOOK_EXPIRE,
     HOOK_SPLIT,
     HOOK_GIVE,
-    HOOK_BOOKED, /* Follows HOOK_TAKE or HOOK_CONFIRM if the order is booked. */
+    HOOK_PAY,
+    HOOK_REFUND,
+    HOOK_BOOKED, /* Follows HOOK_TAKE or HOOK_CONFIRM and the payment, if the order is booked. */
     /* Runs once a minute. This and later hooks belong to the policy as a whole, not to an order. */
     HOOK_TICK,
     HOOK_FORGET,

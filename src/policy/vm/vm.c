@@ -52,8 +52,9 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
     return NULL;
 }
 
-const char *const hook_names[HOOKS] = { "take",  "confirm", "reseat", "release", "cancel", "expire",
-                                        "split", "give",    "booked", "tick",    "forget" };
+const char *const hook_names[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
+                                        "expire", "split",   "give",   "pay",     "refund",
+                                        "booked", "tick",    "forget" };
 
 bool ruleset_exists(const struct loaded_policy *a, struct span name)
 {

@@ -39,11 +39,23 @@ struct object_cache {
     uint64_t epoch; /* Epoch of the call that last used the cache. */
 };
 
+/* The rules that have used the most instructions in the current run, for the message about an
+ * exhausted budget. Long names are truncated. */
+#define RULE_COSTS_MAX 8
+struct rule_costs {
+    struct rule_cost {
+        char name[64];
+        uint64_t instructions;
+    } running, list[RULE_COSTS_MAX]; /* running.instructions is the count when it last began. */
+    size_t count;
+};
+
 /* Private state of src/policy/rules: registry references to the functions of
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct rule_state {
     int judge, complete, filter, alternative, charges;
     int depth, hook_depth;
+    struct rule_costs costs;
 };
 
 /* The events at which the current call has released seats, whose waiting lists must be served. An

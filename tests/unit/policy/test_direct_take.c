@@ -5,7 +5,7 @@
 #include "policy/vm/vm.h"
 
 #define CALLS     1500
-#define WORDS_MAX 24
+#define WORDS_MAX 48
 #define COUNT(a)  (sizeof(a) / sizeof(a)[0])
 
 enum { DIRECT, IN_LUA };
@@ -34,6 +34,22 @@ static void add_event(struct vm_pair *t, const char *id)
     play_both(t, line, "{}");
 }
 
+/* Raises the store's feature level, so that bookings write to the ledger. */
+static void enable_ledger(struct store *s)
+{
+    static const char level[4] = { LEVEL_ORDERS_AND_PLUGINS };
+    struct effect f = { .kind = EFFECT_RECORD_SET,
+                        .id = span_of(FEATURE_RECORD),
+                        .text = span_make(level, sizeof level) };
+    struct error e = { 0 };
+    store_group_begin(s, 0, 0);
+    store_tx_begin(s);
+    assert_int_equal(store_do(s, &f, &e), 0);
+    store_tx_end(s);
+    store_group_seal(s);
+    store_group_commit(s);
+}
+
 /* Opens two VMs. The second has an override folder, which disables the fast path. */
 static void open_pair(struct vm_pair *t, const char *policy)
 {
@@ -42,6 +58,8 @@ static void open_pair(struct vm_pair *t, const char *policy)
     play_open(&t->play[DIRECT]);
     assert_int_equal(setenv("USHER_LUA", "lua", 1), 0);
     play_open(&t->play[IN_LUA]);
+    enable_ledger(t->play[DIRECT].store);
+    enable_ledger(t->play[IN_LUA].store);
     add_event(t, "1");
     add_event(t, "closed");
     play_both(t, "close-event closed", "{}");
@@ -91,13 +109,15 @@ static size_t draw_options(struct vm_pair *t, const struct command_def *def, str
     static char names[WORDS_MAX][40];
     size_t count = 0;
     for (const struct arg_def *a = def->args; a < def->args + def->args_count; a++) {
-        if (a->option && draw(t, 4) == 0) {
+        if (a->option && draw(t, 6) == 0) {
             (void)snprintf(names[count], sizeof names[count], "--%s", a->name);
             words[count] = span_of(names[count]);
             words[count + 1] = a->type == ARG_DURATION ? draw_word(t, durations, COUNT(durations))
                                : a->type == ARG_JSON   ? draw_word(t, metadata, COUNT(metadata))
-                                                       : draw_word(t, texts, COUNT(texts));
-            count += 2;
+                               : a->type == ARG_MONEY || a->type == ARG_TIME
+                                   ? span_of("900")
+                                   : draw_word(t, texts, COUNT(texts));
+            count += a->type == ARG_BOOL ? 1 : 2;
         }
     }
     if (draw(t, 30) == 0) {
@@ -159,7 +179,7 @@ static bool is_direct(struct vm_pair *t, const char *line)
 {
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
-    return p->policy->sb.spent <= POLICY_INSTRUCTIONS_PER_EFFECT + 1;
+    return p->policy->sb.spent <= 2 * POLICY_INSTRUCTIONS_PER_EFFECT + 1;
 }
 
 static void compare_under(const char *policy)
@@ -215,6 +235,8 @@ static void test_usual_calls_run_no_lua(void **state)
     open_pair(&t, NULL);
     assert_true(is_direct(&t, "book 1 ann A1 A2"));
     assert_true(is_direct(&t, "hold 1 ann A3 --ttl 5m --metadata {'a':1}"));
+    assert_true(is_direct(&t, "book 1 ann B1 --method card --reference r1"));
+    assert_true(is_direct(&t, "book 1 ann B2 --unpaid"));
     assert_false(is_direct(&t, "book 1 ann A4..A5"));
     close_pair(&t);
 }

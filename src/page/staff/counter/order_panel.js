@@ -7,6 +7,7 @@ import { countOf, emailOf, nameOf, placeName, placesOf, plural, shortTime, STATU
 import { answerList } from "../parts/answers.js";
 import { staffUrl } from "../parts/go.js";
 import { runAction, confirmDialog } from "../parts/problem.js";
+import { paymentPanel } from "./payment_panel.js";
 import { priceLines } from "./sale_panel.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -66,9 +67,8 @@ export function seatsOf(order, event) {
 /** Returns the amount to refund after a full or partial cancellation. Non-refundable charges are excluded.
  * @param {Order} before @param {Order} after */
 function refundOf(before, after) {
-    if (before.status !== "booked") return 0;
-    if (after.status === "booked") return before.price - after.price;
-    return before.lines.reduce((sum, line) => sum - (line.refundable === false && !line.included ? line.total : 0), before.price);
+    const total = (/** @type {Order} */ order) => (order.refunds ?? []).reduce((sum, refund) => sum + refund.price, 0);
+    return total(after) - total(before);
 }
 
 /** Returns a note that lists the other events in an order. It shows their IDs until the titles have loaded.
@@ -134,5 +134,5 @@ export function orderPanel(desk, task) {
     otherEvents.length > 0 && otherEventsNote(otherEvents), answerList(order, event),
     order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
         h("p", { class: "sum" }, money(order.price, order.currency))),
-    errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}));
+    paymentPanel(order, show), errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}));
 }

@@ -8,6 +8,7 @@ import { request, readPages } from "../../shared/api.js";
  *   text?: string, refundable?: boolean, included?: number }} Line */
 /** @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
  *   price: number, currency: string|null, metadata: any, index?: number,
+ *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[],
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */
 /** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
 /** @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,

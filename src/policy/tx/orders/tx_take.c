@@ -292,7 +292,7 @@ static void make_order(lua_State *L, struct seat_request *t)
     }
 }
 
-/* Runs the hook of an order that was just created or confirmed, and records the payment of a
+/* Runs the hooks of an order that was just created or confirmed, and records the payment of a
  * booking. */
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
@@ -305,8 +305,15 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         hooks_run(L, hook, lua_gettop(L), NULL, 0);
         lua_pop(L, 1);
     }
-    if (booked) {
-        money_pay_booking(L, t->f.id, &t->payment);
+    if (!booked) {
+        return; /* If the hook has confirmed the hold, that confirmation did the rest. */
+    }
+    money_pay_booking(L, t->f.id, &t->payment);
+    const struct order *o = vm_of(L)->active.hooks ? store_order(vm_store(L), t->f.id) : NULL;
+    if (o != NULL && o->status == ORDER_BOOKED) {
+        object_push_order(L, t->f.id);
+        hooks_run(L, HOOK_BOOKED, lua_gettop(L), NULL, 0);
+        lua_pop(L, 1);
     }
 }
 
