@@ -15,7 +15,7 @@ files["lua/policy"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 
 -- The script VM.
-local node = { "command", "json", "usher", "on", "on_job", "every", "append", "check", "arg", "http", "show", "exit",
+local node = { "command", "json", "usher", "on", "on_job", "every", "append", "check", "arg", "http", "mail", "show", "exit",
     "now", "time", "date", "sleep", "log", "print" }
 files["lua/commands/node"] = { read_globals = node }
 files["lua/node"] = { read_globals = { "json", "usher" } }

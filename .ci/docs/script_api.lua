@@ -13,7 +13,7 @@ limits. Policies have a different API, which is described in the [Lua API](lua-a
 
 - Times are integers in milliseconds since 1970.
 - An invalid argument raises an error. An expected failure returns `nil, message, code`, and often a hint.
-- A node script cannot wait while it is loading. Call commands, `sleep`, `append` and `http` only from its handlers and
+- A node script cannot wait while it is loading. Call commands, `sleep`, `append`, `http` and `mail` only from its handlers and
   commands.]]
 
 function M.text()
@@ -22,6 +22,7 @@ function M.text()
     page:define(annotations.read "lua/usher/crypto.lua", "libraries.md")
     page:define(annotations.read "lua/usher/types.lua", "lua-api.md")
     page:define(annotations.read "lua/engine/dates.lua", "lua-api.md")
+    page:define(annotations.read "lua/usher/crypto.lua", "libraries.md")
     page:define(items)
     page:heading(1, "Script API")
     page:add(INTRODUCTION)

@@ -203,6 +203,19 @@ local plugin = types.record {
         help = "The URLs that this plugin may request. The profile's own `outgoing` must allow them too." },
 }
 
+local mail = types.record {
+    { "relay", types.text("relay", "^smtps?://[%w%.%-_%[%]:]+$", "write smtp://mail.example:587"),
+        required = '"smtp://mail.example:587"',
+        help = "The SMTP server. `smtp://` uses STARTTLS, and `smtps://` uses TLS from the start." },
+    { "from", types.text("sender", "^[^@]*[^@%s]@[^@%s]+$", "write Name <tickets@venue.example>"),
+        required = '"Name <tickets@venue.example>"', help = "The default sender." },
+    { "user", types.string, help = "The user name for the relay." },
+    { "password", types.string, show = false, help = "The password for the relay." },
+    { "tls", types.choice("setting", { "required", "none" }), default = "required", show_default = true,
+        help = "`\"none\"` sends without encryption. Use it only for a relay on the same machine." },
+    CA,
+}
+
 local function unless_empty(t) return t and next(t) and t or nil end
 
 ---@type ConfigKey[]
@@ -251,6 +264,7 @@ return {
             for i, entry in ipairs(list or {}) do urls[i] = entry.url end
             return unless_empty(urls)
         end },
+    { "mail", mail, help = "The relay through which scripts and plugins send e-mail with `mail{}`." },
     { "webhooks", types.map(webhook, function(name) return name:find "^[%w_-]+$" and #name <= 32 end,
         "a webhook needs a name of up to 32 letters, digits, `_` and `-`: write shop = { ... }"),
         shared = true, show = unless_empty, help = "The servers that are notified about orders and events." },

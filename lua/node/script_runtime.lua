@@ -11,6 +11,8 @@
 ---   host.failed(message)             counts and logs an error in a handler
 ---   host.append(file, text)          -> true | nil, message, code
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
+---   host.mail(message, user, password, sender, recipient, ...) -> true | nil, message, code, hint
+---   host.mail_sender()               -> the profile's mail.from, or nil if it has no relay
 local host = ...
 local dates = require "engine.dates"
 local time_zone = require "engine.time_zone"
@@ -346,6 +348,9 @@ function M.check(name, f) return (host.check(name, f)) end
 function M.append(file, text) return host.append(file, text) end
 
 M.http = require "node.http_request"(host, milliseconds)
+
+--- Sends an e-mail. The implementation is loaded on first use, because most scripts send none.
+function M.mail(request) return require "node.mail_request"(host)(request) end
 
 local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.html", "usher.money", "usher.qr",
     "usher.url" }

@@ -234,6 +234,53 @@ function http(request) end
 ---@field headers table<string, string> The headers, with lower-case names. Repeated headers are joined with commas.
 ---@field body string The response body.
 
+-- ---- Mail ----
+
+--- Submits an e-mail to the relay in the configuration key `mail`, and waits up to a minute for it to be accepted.
+---
+--- | Error code | Meaning |
+--- |---|---|
+--- | `NOTREADY` | Nothing was sent, but a retry may work: the connection or login failed, or the relay replied 4xx. |
+--- | `DENIED` | The relay rejected the message or one of its recipients permanently. Nothing was sent. |
+--- | `UNKNOWN` | The relay did not reply to the message. It may still deliver it. |
+--- | `NOPERM` | The profile has no relay. |
+--- | `BADARG` | An address is invalid, or there are more than 50 recipients. |
+--- | `TOOBIG` | The encoded message exceeds 16 MiB. |
+--- | `BUSY` | This node is already sending 16 messages. |
+---@param message MailMessage The message.
+---@return true|nil sent True if the relay accepted the message, or nil on failure.
+---@return string? message The error message.
+---@return string? code The error code.
+---@return string? hint Advice on how to fix the error.
+function mail(message) end
+
+--- The argument of `mail`. An address is `"ann@example.org"`, `"Ann <ann@example.org>"` or a `MailAddress`.
+---@class MailMessage
+---@field to string|MailAddress|table An address, or a list of addresses.
+---@field subject string The subject. Line breaks become spaces.
+---@field text? string The body as plain text. A message needs `text`, `html` or both.
+---@field html? string The body as HTML.
+---@field attachments? MailAttachment[] Files, and images for the HTML body.
+---@field from? string|MailAddress The sender. The default is `mail.from` in the profile.
+---@field cc? string|MailAddress|table Further recipients.
+---@field bcc? string|MailAddress|table Recipients that the message does not name.
+---@field reply_to? string|MailAddress|table Where replies should go.
+---@field id? string Text from which the `Message-ID` is derived, such as a job's ID, so that a repeat has the same one.
+---@field user? string|Secret Replaces the profile's user name for the relay.
+---@field password? string|Secret Replaces the profile's password for the relay.
+
+--- An address with a name. Use this form for names that buyers typed, because the name can then be any text.
+---@class MailAddress
+---@field address string The e-mail address.
+---@field name? string The person's name.
+
+--- A file in an e-mail.
+---@class MailAttachment
+---@field name string The file's name.
+---@field body string The file's contents.
+---@field type? string The media type. The default is `application/octet-stream`.
+---@field id? string Makes the file an inline image, which the HTML body shows with `<img src="cid:ID">`.
+
 -- ---- Time ----
 
 --- Returns the current time.

@@ -384,6 +384,10 @@
 #define OUTGOING_TIMEOUT_MS       20000
 #define OUTGOING_TIMEOUT_MS_MAX   300000
 #define OUTGOING_CONNECT_MS       10000
+/* The most messages that a node sends at once. Each has a thread, and relays limit connections. */
+#define MAIL_OPEN_MAX             16
+#define MAIL_RECIPIENTS_MAX       50 /* Every relay must accept 100 (RFC 5321, 4.5.3.1.8). */
+#define MAIL_TIMEOUT_MS           60000
 /* The most concurrent deliveries to one webhook, each for a different event, and the size of the
  * window of messages that are loaded for them. */
 #define WEBHOOK_CALLS_MAX         8

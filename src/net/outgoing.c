@@ -1,5 +1,5 @@
-/* Connects scripts and webhooks to the HTTP client. If the profile lists no outgoing address,
- * libcurl is not initialized and no commit listener is registered. */
+/* Connects scripts and webhooks to the HTTP and mail clients. If the profile lists no outgoing
+ * address or relay, libcurl is not initialized and no commit listener is registered. */
 #include "net/outgoing.h"
 
 #include <string.h>
@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "net/outgoing/http_client.h"
+#include "net/outgoing/mail_client.h"
 #include "net/webhooks/webhook_signature.h"
 #include "net/webhooks/webhooks.h"
 
@@ -14,6 +15,7 @@ struct outgoing {
     struct outgoing_options o;
     struct allowed_addresses *allowed;
     struct http_client *client; /* NULL if the profile lists no address */
+    struct mail_client *mail;   /* NULL if the profile has no mail relay */
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
@@ -55,6 +57,9 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
                              config->webhooks[i].name);
         }
         buf_free(&out);
+    }
+    if (code == 0 && config->mail.ca != NULL && access(config->mail.ca, R_OK) != 0) {
+        code = error_set(e, ERR_BADARG, "mail.ca: cannot read the CA file %s", config->mail.ca);
     }
     allowed_free(a);
     return code;
@@ -197,6 +202,10 @@ int outgoing_new(const struct outgoing_options *options, struct outgoing **out, 
     if (code == 0 && config->addresses_count + config->webhooks_count > 0) {
         code = http_client_new(o->o.loop, o->o.env, o->allowed, &o->client, e);
     }
+    struct mail_sink mail = { 0 };
+    if (code == 0 && config->mail.relay != NULL) {
+        code = mail_client_new(o->o.loop, &config->mail, &o->mail, &mail, e);
+    }
     if (code != 0) {
         outgoing_free(o);
         return code;
@@ -207,6 +216,7 @@ int outgoing_new(const struct outgoing_options *options, struct outgoing **out, 
                                         .webhooks = list_webhooks,
                                         .sign = sign_message };
     scripts_outgoing(o->o.scripts, &sink);
+    scripts_mail(o->o.scripts, &mail);
     if (config->webhooks_count > 0) {
         service_listen(o->o.service, &events, o);
     }
@@ -220,6 +230,7 @@ void outgoing_free(struct outgoing *o)
         if (o->webhooks != NULL) {
             webhooks_free(o->webhooks);
         }
+        mail_client_free(o->mail);
         http_client_free(o->client);
         allowed_free(o->allowed);
         mem_free(o);

@@ -67,8 +67,18 @@ struct config_webhook {
     char **secrets, **events; /* Each list has at least one entry. */
 };
 
+enum mail_tls { MAIL_TLS_REQUIRED, MAIL_TLS_NONE };
+
+/* The SMTP relay. `relay` is NULL if the profile has none, and `user`, `password` and `ca` are
+ * optional. */
+struct config_mail {
+    char *relay, *from, *user, *password, *ca;
+    enum mail_tls tls;
+};
+
 /* The other hosts that a node may contact. */
 struct config_outgoing {
+    struct config_mail mail;
     struct config_address *addresses;
     size_t addresses_count;
     struct config_webhook *webhooks; /* Sorted by name. */

@@ -34,9 +34,10 @@ struct config_field {
     FIELD(config, key, RECORDS, member), .count_offset = offsetof(struct config, member##_count),  \
                                          .fields = (rows), .record_bytes = sizeof(struct type)
 
-/* These lists are in the order of enum access_level and enum plain_from. */
+/* These lists are in the order of enum access_level, enum plain_from and enum mail_tls. */
 static const char *const access_names[] = { "public", "client", "operator", "admin", NULL };
 static const char *const plain_names[] = { "here", "all", "nobody", NULL };
+static const char *const mail_tls_names[] = { "required", "none", NULL };
 
 static const struct config_field user_fields[] = {
     { FIELD(config_user, "name", STRING, name) },
@@ -119,6 +120,12 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "tls.key", STRING, tls.key) },
     { FIELD(config, "tls.authority", STRING, tls.authority) },
     { FIELD(config, "tls.plain", CHOICE, tls.plain), .names = plain_names },
+    { FIELD(config, "mail.relay", STRING, outgoing.mail.relay) },
+    { FIELD(config, "mail.from", STRING, outgoing.mail.from) },
+    { FIELD(config, "mail.user", STRING, outgoing.mail.user) },
+    { FIELD(config, "mail.password", STRING, outgoing.mail.password) },
+    { FIELD(config, "mail.ca", STRING, outgoing.mail.ca) },
+    { FIELD(config, "mail.tls", CHOICE, outgoing.mail.tls), .names = mail_tls_names },
     { RECORDS("users", users, config_user, user_fields) },
     { RECORDS("outgoing", outgoing.addresses, config_address, address_fields) },
     { RECORDS("webhooks", outgoing.webhooks, config_webhook, webhook_fields) },

@@ -13,6 +13,7 @@
 #include "command/request.h"
 
 struct config;
+struct mail_sink;
 struct outgoing_sink;
 struct scripts;
 struct task;
@@ -42,6 +43,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out);
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
+/* Enables mail (mail_call.h). Call it before any task runs. */
+void scripts_mail(struct scripts *s, const struct mail_sink *sink);
 /* Runs a node command for the service. `arg` is the struct scripts. */
 void scripts_node_command(void *arg, struct request *r, const struct call *call);
 /* Kills a node command whose client has disconnected. The command still sends a response. */

@@ -9,6 +9,7 @@
 #include "base/queue.h"
 #include "command/command.h"
 #include "script/http_call.h"
+#include "script/mail_call.h"
 #include "script/script.h"
 
 struct plugin_instance;
@@ -20,6 +21,7 @@ struct scripts {
     const struct policy *rules;    /* The node's active policy. May be NULL. */
     struct request_sink sink;      /* The interface to the service. */
     struct outgoing_sink outgoing; /* The interface for outgoing HTTP, or all zero. */
+    struct mail_sink mail;         /* All zero if the profile has no mail relay. */
     uint64_t resent, resent_ms; /* Number of scripts_resent() calls, and wall time of the last. */
     struct cluster *cluster;    /* NULL until scripts_attach(). */
     char *profile, *version, *config_json, *dir;

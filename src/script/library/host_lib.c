@@ -387,6 +387,8 @@ int script_push_host(lua_State *L)
         { "on_job", host_on_job },
         { "check", host_check },
         { "http", host_http },
+        { "mail", host_mail },
+        { "mail_sender", host_mail_sender },
         { NULL, NULL },
     };
     luaL_newlib(L, functions);

@@ -18,6 +18,8 @@ void script_add_node_member(lua_State *L); /* node_member.c */
 void log_open_lib(lua_State *L);           /* log_view.c: `entry` and `log_range` */
 
 int host_http(lua_State *L);
+int host_mail(lua_State *L);
+int host_mail_sender(lua_State *L);
 int node_backup(lua_State *L);
 int node_snapshot(lua_State *L);
 int node_snapshot_bytes(lua_State *L);

@@ -94,9 +94,9 @@ static int require_builtin(lua_State *L)
  * in protected mode. */
 static int open_runtime(lua_State *L)
 {
-    static const char *const globals[] = { "usher",  "print",  "show", "sleep",   "exit",  "now",
-                                           "time",   "date",   "log",  "on",      "every", "check",
-                                           "append", "on_job", "http", "require", NULL };
+    static const char *const globals[] = { "usher",  "print",  "show", "sleep", "exit",    "now",
+                                           "time",   "date",   "log",  "on",    "every",   "check",
+                                           "append", "on_job", "http", "mail",  "require", NULL };
     struct vm *vm = script_vm(L);
     lua_json_open(L, NULL);
     sandbox_lock(L);

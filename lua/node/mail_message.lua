@@ -1,0 +1,137 @@
+--- Formats an e-mail message (RFC 5322 and MIME). Names, subjects and file names are encoded, so that no text from a
+--- user can add a header or a recipient.
+local crypto = require "usher.crypto"
+local url = require "usher.url"
+
+local M = {}
+
+-- ---- Headers ----
+
+local PLAIN_TEXT_BYTES_MAX = 68 -- Longer text is encoded, which also folds it into short lines.
+local ENCODED_WORD_BYTES = 39 -- This keeps each line within the 76 characters of RFC 2047.
+
+--- Returns text as one line of valid UTF-8.
+local function single_line(text)
+    text = text:gsub("%c+", " ")
+    return utf8.len(text) and text or (text:gsub("[\128-\255]", "?"))
+end
+
+--- Encodes text as encoded words (RFC 2047), one on each line, without splitting a character.
+local function encoded_words(text)
+    local words, at = {}, 1
+    while at <= #text do
+        local after = at + ENCODED_WORD_BYTES > #text and #text + 1 or utf8.offset(text, 0, at + ENCODED_WORD_BYTES)
+        words[#words + 1], at = "=?UTF-8?B?" .. crypto.base64(text:sub(at, after - 1)) .. "?=", after
+    end
+    return table.concat(words, "\r\n ")
+end
+
+--- Returns whether a header can contain the text as it is.
+local function is_plain(text)
+    return #text <= PLAIN_TEXT_BYTES_MAX and not text:find "[^ -~]" and not text:find("=?", 1, true)
+end
+
+local function header_text(text)
+    text = single_line(text)
+    return is_plain(text) and text or encoded_words(text)
+end
+
+--- Returns whether the text is one address without quotes, comments or spaces. It may contain UTF-8 (RFC 6531).
+---@param text any
+---@return boolean
+function M.is_address(text)
+    if type(text) ~= "string" or #text > 254 or not utf8.len(text) then return false end
+    local user, domain = text:match "^([%w.!#$%%&'*+/=?^_`{|}~\128-\255-]+)@([%w.\128-\255-]+)$"
+    return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
+end
+
+--- Converts "a@b", "Name <a@b>" or { name =, address = } to the last of these forms. Returns nil if it is invalid.
+---@param value string|MailAddress
+---@return MailAddress?
+function M.mailbox(value)
+    if type(value) == "string" and #value <= 1000 then
+        local name, address = value:match '^"?([^<>@%c]-)"? ?<([^<>]*)>$'
+        value = { name = name, address = address or value }
+    end
+    return type(value) == "table" and M.is_address(value.address) and value or nil
+end
+
+--- Formats a list of mailboxes for a From, To, Cc or Reply-To header.
+local function format_mailboxes(mailboxes)
+    local parts = {}
+    for i, mailbox in ipairs(mailboxes) do
+        local name = single_line(mailbox.name or "")
+        name = is_plain(name) and '"' .. name:gsub('["\\]', "\\%0") .. '"' or encoded_words(name) .. "\r\n"
+        parts[i] = name == '""' and mailbox.address or ("%s <%s>"):format(name, mailbox.address)
+    end
+    return table.concat(parts, ",\r\n ")
+end
+
+local WEEKDAYS, MONTHS = "MonTueWedThuFriSatSun", "JanFebMarAprMayJunJulAugSepOctNovDec"
+
+--- Formats a date in UTC for the Date header.
+local function format_date(date)
+    return ("%s, %02d %s %d %02d:%02d:%02d +0000"):format(WEEKDAYS:sub(date.weekday * 3 - 2, date.weekday * 3),
+        date.day, MONTHS:sub(date.month * 3 - 2, date.month * 3), date.year, date.hour, date.minute, date.second)
+end
+
+-- ---- Parts of the body ----
+
+--- Returns a MIME part with the given headers. Base64 keeps any content from containing a boundary or a long line.
+local function single_part(headers, content)
+    local encoded, lines = crypto.base64(content), {}
+    for at = 1, #encoded, 76 do lines[#lines + 1] = encoded:sub(at, at + 75) .. "\r\n" end
+    return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. table.concat(lines)
+end
+
+local function text_part(subtype, text)
+    return single_part(("Content-Type: text/%s; charset=UTF-8"):format(subtype), (text:gsub("\r?\n", "\r\n")))
+end
+
+--- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231.
+local function attachment_part(file)
+    local name = single_line(file.name)
+    name = name:find "^[%w ._-]+$" and ('filename="%s"'):format(name) or "filename*=UTF-8''" .. url.encode(name)
+    local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s")
+        :format(file.type or "application/octet-stream", file.id and "inline" or "attachment", name)
+    return single_part(file.id and ("%s\r\nContent-ID: <%s>"):format(headers, file.id) or headers, file.body)
+end
+
+--- Combines MIME parts into a multipart of the given subtype. A single part is returned as it is, and none as nil.
+local function multipart(subtype, parts)
+    if #parts <= 1 then return parts[1] end
+    local boundary = "=_" .. subtype
+    return ('Content-Type: multipart/%s; boundary="%s"%s\r\n\r\n--%s\r\n%s\r\n--%s--\r\n'):format(subtype, boundary,
+        subtype == "related" and '; type="text/html"' or "", boundary,
+        table.concat(parts, "\r\n--" .. boundary .. "\r\n"), boundary)
+end
+
+--- Returns the body with its MIME headers: the text, the HTML with its images, and the other attachments.
+local function format_body(message)
+    local related, alternatives, mixed = { message.html and text_part("html", message.html) }, {}, {}
+    for _, file in ipairs(message.attachments or {}) do
+        table.insert(file.id and message.html and related or mixed, attachment_part(file))
+    end
+    alternatives[1] = message.text and text_part("plain", message.text)
+    alternatives[#alternatives + 1] = multipart("related", related)
+    table.insert(mixed, 1, multipart("alternative", alternatives))
+    return multipart("mixed", mixed)
+end
+
+--- Formats a validated message. Its `from`, `to`, `cc` and `reply_to` are lists of mailboxes.
+---@param message table
+---@param date Date The current time in UTC.
+---@return string text The message with CRLF line endings.
+function M.format(message, date)
+    local unique = message.id and crypto.sha256(message.id):sub(1, 16) or crypto.random(16)
+    local lines = { "Date: " .. format_date(date), "Subject: " .. header_text(message.subject), "MIME-Version: 1.0",
+        ("Message-ID: <%s@%s>"):format(crypto.hex(unique), message.from[1].address:match "@(.*)"),
+        "Auto-Submitted: auto-generated" } -- This header prevents out-of-office replies (RFC 3834).
+    for _, header in ipairs { "From", "To", "Cc", "Reply-To" } do
+        local mailboxes = message[header:lower():gsub("-", "_")]
+        if #mailboxes > 0 then lines[#lines + 1] = header .. ": " .. format_mailboxes(mailboxes) end
+    end
+    return table.concat(lines, "\r\n") .. "\r\n" .. format_body(message)
+end
+
+return M

@@ -1,0 +1,76 @@
+--- Implements mail{...} for scripts and plugins (docs/guides/scripts.md) on top of host.mail.
+local dates = require "engine.dates"
+local mail_message = require "node.mail_message"
+
+local RECIPIENTS_MAX = 50 -- This must equal MAIL_RECIPIENTS_MAX in src/base/limits.h.
+local ADDRESS_FIELDS = { "from", "to", "cc", "bcc", "reply_to" }
+-- The Lua type of each field, or true if several types are allowed.
+local FIELDS = { from = true, to = true, cc = true, bcc = true, reply_to = true, user = true, password = true,
+    subject = "string", text = "string", html = "string", id = "string", attachments = "table" }
+
+--- Returns whether an attachment has the fields that it needs, in forms that are safe in a header.
+local function is_attachment(file)
+    return type(file) == "table" and type(file.name) == "string" and #file.name <= 255 and type(file.body) == "string"
+        and (file.type == nil or tostring(file.type):find "^[%w.+-]+/[%w.+-]+[%w;= .+-]*$")
+        and (file.id == nil or tostring(file.id):find "^[%w@._-]+$")
+end
+
+--- Raises an error at the line that called `mail` if the request has a field of the wrong kind.
+local function check_request(request)
+    if type(request) ~= "table" then error("mail expects a table with `to`, `subject` and `text`", 3) end
+    for key, value in pairs(request) do
+        local kind = FIELDS[key]
+        if not kind then error(("mail: unknown field `%s`"):format(tostring(key)), 3) end
+        if kind ~= true and type(value) ~= kind then
+            error(("mail: %s must be a %s, not a %s"):format(key, kind, type(value)), 3)
+        end
+    end
+    if not (request.subject and (request.text or request.html)) then
+        error("mail needs a `subject`, and `text` or `html`", 3)
+    end
+    for i, file in ipairs(request.attachments or {}) do
+        if not is_attachment(file) then
+            error(('mail: attachment %d must be { name = "a.png", type = "image/png", body = bytes }'):format(i), 3)
+        end
+    end
+end
+
+--- Returns a copy of the request in which each address field is a list of mailboxes, or nil and an error message.
+local function with_mailboxes(request, default_sender)
+    local message = {}
+    for key, value in pairs(request) do message[key] = value end
+    message.from = message.from or default_sender
+    for _, field in ipairs(ADDRESS_FIELDS) do
+        local given, mailboxes = message[field], {}
+        local is_list = type(given) == "table" and given.address == nil and given.name == nil
+        for i, value in ipairs(is_list and given or { given }) do
+            mailboxes[i] = mail_message.mailbox(value)
+            if not mailboxes[i] then return nil, ("mail: address %d of `%s` is invalid"):format(i, field) end
+        end
+        message[field] = mailboxes
+    end
+    return message
+end
+
+---@param host { mail: function, mail_sender: (fun(): string?), now: fun(): integer }
+return function(host)
+    local _, date_of = dates.new { now = host.now }
+    return function(request)
+        check_request(request)
+        local default_sender = host.mail_sender()
+        if not default_sender then
+            return nil, "the profile has no mail relay", "NOPERM", "add `mail` to config.lua, then restart the node"
+        end
+        local message, problem = with_mailboxes(request, default_sender)
+        if not message then return nil, problem, "BADARG" end
+        local recipients = {}
+        for _, field in ipairs { "to", "cc", "bcc" } do
+            for _, mailbox in ipairs(message[field]) do recipients[#recipients + 1] = mailbox.address end
+        end
+        if #recipients == 0 or #recipients > RECIPIENTS_MAX or #message.from ~= 1 then
+            return nil, ("mail: a message needs one sender and 1 to %d recipients"):format(RECIPIENTS_MAX), "BADARG"
+        end
+        return host.mail(mail_message.format(message, date_of(host.now(), "UTC")), message.user, message.password,
+            message.from[1].address, table.unpack(recipients))
+    end
+end

@@ -1,0 +1,126 @@
+--- mail{} against a real SMTP server, whose own parser reads the messages.
+local cjson = require "cjson"
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+
+describe("mail{}", function()
+    local dir, relays, clusters
+
+    --- Starts a relay, with TLS and a login if `secure` is set.
+    local function start_relay(secure)
+        local port = cluster.free_port()
+        local relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port),
+            secure and dir .. "/relay.pem" or nil, secure and dir .. "/relay.key" or nil },
+            { out = ("%s/relay-%d.out"):format(dir, port), err = dir .. "/relay.err" })
+        relays[#relays + 1], relay.url = relay, "smtp://127.0.0.1:" .. port
+        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        return relay
+    end
+
+    local function start_node(settings)
+        clusters[#clusters + 1] = cluster.new { n = 1,
+            profile = settings and ('mail = { from = "Théâtre <tickets@venue.example>", %s }'):format(settings) }
+        return clusters[#clusters]
+    end
+
+    --- Calls mail{fields} in a script. Returns "sent" or the error code, and the script's whole output.
+    local function send(c, fields)
+        cluster.write(dir .. "/send.lua", ([[local sent, message, code, hint = mail { %s }
+            print(sent and "sent" or code, message, hint)]]):format(fields))
+        local _, out, err = c:run("run", dir .. "/send.lua")
+        return out:match "^%w+", out .. err
+    end
+
+    local function last_message(relay) return cjson.decode(relay:output():match "([^\n]+)\n$") end
+
+    local HELLO = 'to = "ann@example.org", subject = "Hello", text = "Hello"'
+    local relay, c, login
+
+    setup(function()
+        dir, relays, clusters = cluster.directory(), {}, {}
+        assert.equal(0, (process.run { "openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "2", "-subj",
+            "/CN=relay", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", dir .. "/relay.key", "-out",
+            dir .. "/relay.pem" }))
+        relay = start_relay(true)
+        login = ('relay = %q, user = "box-office", password = "relay-password"'):format(relay.url)
+        c = start_node(login .. (", ca = %q"):format(dir .. "/relay.pem"))
+    end)
+
+    teardown(function()
+        for _, one in ipairs(clusters) do one:close() end
+        for _, one in ipairs(relays) do
+            one:kill()
+            one:wait(10)
+        end
+        process.run { "rm", "-rf", dir }
+    end)
+
+    it("delivers text, HTML, an inline image and a file over TLS", function()
+        assert.equal("sent", send(c, [[to = "Ann <ann@example.org>", bcc = "audit@venue.example", id = "job-7",
+            subject = ("Vos billets – "):rep(9) .. "fin", text = "Row A\n.\nSeat 1", html = '<img src="cid:code">',
+            attachments = { { name = "code.png", type = "image/png", body = "\0\255", id = "code" },
+                { name = "Théâtre.ics", type = "text/calendar", body = "BEGIN" } }]]))
+        local message = last_message(relay)
+        assert.same({}, message.defects)
+        assert.same({ "tickets@venue.example", { "ann@example.org", "audit@venue.example" } },
+            { message.sender, message.recipients })
+        assert.same({ ("Vos billets – "):rep(9) .. "fin", "Théâtre <tickets@venue.example>" },
+            { message.headers.subject, message.headers.from, message.headers.bcc })
+        assert.same({ "multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html",
+            "image/png", "text/calendar" }, message.structure)
+        assert.same({ "Row A\r\n.\r\nSeat 1", "00ff", "<code>", "Théâtre.ics" },
+            { message.parts[1].content, message.parts[3].content, message.parts[3].id, message.parts[4].name })
+        assert.is_true(message.longest_line <= 78, message.longest_line)
+
+        assert.equal("sent", send(c, HELLO .. ', id = "job-7"'))
+        assert.equal(message.headers["message-id"], last_message(relay).headers["message-id"])
+    end)
+
+    it("keeps a user's text out of the headers", function()
+        assert.equal("sent", send(c, [[subject = "Hi\r\nBcc: x@example.org =?UTF-8?B?eA==?=", text = "Hello", to = {
+            { name = '"A", <x@example.org>\nBcc: y', address = "ann@example.org" }, "zoë@example.org" }]]))
+        local message = last_message(relay)
+        assert.same({ "ann@example.org", "zoë@example.org" }, message.recipients)
+        assert.same({ { '"A", <x@example.org> Bcc: y', "ann@example.org" }, { "", "zoë@example.org" } }, message.to)
+        assert.same({ "Hi Bcc: x@example.org =?UTF-8?B?eA==?=" }, { message.headers.subject, message.headers.bcc })
+        for _, address in ipairs { "ann", "a@example.org, b@example.org", "a@example.org\r\nTO:<b@example.org>" } do
+            assert.equal("BADARG", send(c, ('to = %q, subject = "s", text = "t"'):format(address)))
+        end
+    end)
+
+    it("tells permanent failures from temporary ones", function()
+        local code, output = send(c, (HELLO:gsub("ann", "unknown")))
+        assert.equal("DENIED", code)
+        assert.matches("550 no such user", output)
+        assert.equal("NOTREADY", send(c, (HELLO:gsub("ann", "full"))))
+        code, output = send(c, HELLO .. ', password = "wrong"')
+        assert.equal("NOTREADY", code)
+        assert.matches("mail.password", output)
+        assert.equal("NOPERM", send(start_node(), HELLO))
+        local _, shown = process.run { cluster.usher, "config", "show", "--file", c.config }
+        assert.matches("box%-office", shown)
+        assert.not_matches("relay%-password", shown)
+    end)
+
+    it("sends nothing to an untrusted relay, or without TLS unless the profile allows it", function()
+        local before, plain = relay:output(), start_relay(false)
+        assert.equal("NOTREADY", send(start_node(login), HELLO))
+        local code, output = send(start_node(("relay = %q"):format(plain.url)), HELLO)
+        assert.equal("NOTREADY", code)
+        assert.matches("mail.tls", output)
+        assert.same({ before, "ready\n" }, { relay:output(), plain:output() })
+        assert.equal("sent", send(start_node(('relay = %q, tls = "none"'):format(plain.url)), HELLO))
+    end)
+
+    it("keeps serving and can shut down while the relay does not reply", function()
+        cluster.write(dir .. "/slow.lua", ("mail { %s }"):format((HELLO:gsub("ann", "slow"))))
+        local script = process.start({ cluster.usher, "run", dir .. "/slow.lua" },
+            { out = dir .. "/slow.out", env = { USHER_ADDR = c:addresses() } })
+        process.wait_for("the message", 30, function() return relay:output():find "slow@" end)
+        assert.equal(0, (c:run "health"))
+        c.nodes[1].process:terminate()
+        assert.equal(0, c.nodes[1].process:wait(20))
+        script:kill()
+        script:wait(10)
+    end)
+end)

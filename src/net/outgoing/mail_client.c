@@ -1,0 +1,320 @@
+/* Sends each message with libcurl on a thread of its own. libcurl's SMTP code blocks while it waits
+ * for the relay to accept a message, even in the multi interface, so it cannot run on the event
+ * loop.
+ *
+ * While a thread runs, the event loop touches only the atomic fields and the sockets of its
+ * submission. */
+#include "net/outgoing/mail_client.h"
+
+#include <curl/curl.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "base/list.h"
+#include "base/mem.h"
+
+#define SOCKETS_MAX 16 /* libcurl opens one socket for each address of the relay that it tries. */
+
+/* One message on its way to the relay. */
+struct mail_submission {
+    struct mail_submission *next, *prev;
+    struct mail_client *client;
+    uint64_t id;
+    uv_thread_t thread;
+    atomic_bool aborted, finished;
+    /* Duplicates of libcurl's sockets, which stay valid after libcurl has closed its own. */
+    int sockets[SOCKETS_MAX];
+    atomic_int sockets_count;
+    CURL *easy;
+    struct curl_slist *recipients;
+    struct buf message;
+    size_t sent_bytes;
+    CURLcode result;
+    char reason[CURL_ERROR_SIZE];
+    void (*cb)(void *arg, const struct error *e); /* NULL after the message was cancelled. */
+    void *arg;
+};
+
+struct mail_client {
+    uv_async_t wakeup; /* A thread signals this handle when it has finished. */
+    const struct config_mail *config;
+    struct mail_submission *submissions;
+    unsigned open_count;
+    uint64_t last_id;
+};
+
+/* Makes libcurl see the end of the connection, so that it stops waiting for the relay. */
+static void stop_receiving(struct mail_submission *m)
+{
+    for (int i = 0; i < atomic_load(&m->sockets_count); i++) {
+        (void)shutdown(m->sockets[i], SHUT_RD);
+    }
+}
+
+/* ---- On the submission's thread ---- */
+
+/* Keeps a duplicate of a socket that libcurl has opened, for stop_receiving(). */
+static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
+{
+    struct mail_submission *m = arg;
+    int count = atomic_load(&m->sockets_count);
+    int copy = count < SOCKETS_MAX ? fcntl(socket, F_DUPFD_CLOEXEC, 0) : -1;
+    (void)purpose;
+    if (copy < 0) {
+        return CURL_SOCKOPT_ERROR;
+    }
+    m->sockets[count] = copy;
+    atomic_store(&m->sockets_count, count + 1);
+    return atomic_load(&m->aborted) ? CURL_SOCKOPT_ERROR : CURL_SOCKOPT_OK;
+}
+
+/* Gives libcurl the next part of the message. */
+static size_t read_message(char *out, size_t size, size_t count, void *arg)
+{
+    struct mail_submission *m = arg;
+    size_t left = m->message.len - m->sent_bytes, len = left < size * count ? left : size * count;
+    memcpy(out, m->message.data + m->sent_bytes, len);
+    m->sent_bytes += len;
+    return len;
+}
+
+/* Tells libcurl whether to abort. libcurl calls this about once a second while it connects. */
+static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloaded,
+                      curl_off_t upload_total, curl_off_t uploaded)
+{
+    struct mail_submission *m = arg;
+    (void)download_total, (void)downloaded, (void)upload_total, (void)uploaded;
+    return atomic_load(&m->aborted);
+}
+
+/* Keeps the relay's first error reply, such as "550 unknown user", which libcurl does not report.
+ */
+static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
+{
+    struct mail_submission *m = arg;
+    size_t len = 0;
+    if (m->reason[0] == 0 && size * count > 3 && (line[0] == '4' || line[0] == '5')) {
+        while (len < size * count && len < sizeof m->reason - 1 && line[len] >= ' ') {
+            len++;
+        }
+        memcpy(m->reason, line, len);
+    }
+    return size * count;
+}
+
+/* The thread's main function. */
+static void run_submission(void *arg)
+{
+    struct mail_submission *m = arg;
+    m->result = curl_easy_perform(m->easy);
+    stop_receiving(m); /* The cleanup sends QUIT, and its reply does not matter. */
+    curl_easy_cleanup(m->easy);
+    m->easy = NULL;
+    atomic_store(&m->finished, true);
+    (void)uv_async_send(&m->client->wakeup);
+}
+
+/* ---- On the event loop ---- */
+
+static void abort_submission(struct mail_submission *m)
+{
+    atomic_store(&m->aborted, true);
+    stop_receiving(m);
+}
+
+static void free_submission(struct mail_submission *m)
+{
+    LIST_UNLINK(&m->client->submissions, m);
+    m->client->open_count--;
+    curl_easy_cleanup(m->easy);
+    for (int i = 0; i < atomic_load(&m->sockets_count); i++) {
+        (void)close(m->sockets[i]);
+    }
+    curl_slist_free_all(m->recipients);
+    buf_free(&m->message);
+    mem_free(m);
+}
+
+/* Describes why a submission failed. A 5xx reply is permanent and a 4xx reply is temporary
+ * (RFC 5321, 4.2.1). A failed login counts as temporary, because it is not about this message. */
+static void describe_failure(const struct mail_submission *m, struct error *e)
+{
+    bool login = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
+    bool replied = m->reason[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
+    int code = ERR_UNREACHABLE;
+    if (atomic_load(&m->aborted)) {
+        code = ERR_CANCELED;
+    } else if (replied && m->reason[0] == '5' && !login) {
+        code = ERR_DENIED;
+    } else if (!replied && m->sent_bytes == m->message.len) {
+        code = ERR_UNKNOWN;
+    }
+    (void)error_set(e, code, "the mail relay %s: %s", m->client->config->relay,
+                    replied ? m->reason : curl_easy_strerror(m->result));
+    if (login) {
+        error_hint(e, "check mail.user and mail.password in config.lua");
+    } else if (m->result == CURLE_USE_SSL_FAILED) {
+        error_hint(
+            e, "the relay does not offer TLS; if it is on this machine, set mail.tls = \"none\"");
+    }
+}
+
+/* Waits for the submission's thread, reports the result, and frees the submission. */
+static void finish_submission(struct mail_submission *m)
+{
+    struct error e;
+    (void)uv_thread_join(&m->thread);
+    if (m->result != CURLE_OK) {
+        describe_failure(m, &e);
+    }
+    if (m->cb != NULL) {
+        m->cb(m->arg, m->result != CURLE_OK ? &e : NULL);
+    }
+    free_submission(m);
+}
+
+static void on_wakeup(uv_async_t *handle)
+{
+    struct mail_client *c = handle->data;
+    for (struct mail_submission *m = c->submissions, *next; m != NULL; m = next) {
+        next = m->next;
+        if (atomic_load(&m->finished)) {
+            finish_submission(m);
+        }
+    }
+}
+
+/* Sets the libcurl options of a submission. libcurl copies the strings. */
+static void set_options(struct mail_submission *m, const struct mail_call *call)
+{
+    const struct config_mail *config = m->client->config;
+    CURL *easy = m->easy;
+    (void)curl_easy_setopt(easy, CURLOPT_URL, config->relay);
+    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* This also ignores the environment. */
+    (void)curl_easy_setopt(easy, CURLOPT_USE_SSL,
+                           (long)(config->tls == MAIL_TLS_NONE ? CURLUSESSL_NONE : CURLUSESSL_ALL));
+    if (config->ca != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca);
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+    (void)curl_easy_setopt(easy, CURLOPT_USERNAME, call->user != NULL ? call->user : config->user);
+    (void)curl_easy_setopt(easy, CURLOPT_PASSWORD,
+                           call->password != NULL ? call->password : config->password);
+    (void)curl_easy_setopt(easy, CURLOPT_MAIL_FROM, call->sender);
+    (void)curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, m->recipients);
+    (void)curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
+    (void)curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_message);
+    (void)curl_easy_setopt(easy, CURLOPT_READDATA, m);
+    (void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, keep_error_reply);
+    (void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, m);
+    (void)curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, is_aborted);
+    (void)curl_easy_setopt(easy, CURLOPT_XFERINFODATA, m);
+    (void)curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, keep_socket);
+    (void)curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, m);
+    (void)curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+    (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT,
+                           1L); /* Do not wait for the resolver on abort. */
+    (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)MAIL_TIMEOUT_MS);
+    (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
+}
+
+/* Copies the message and starts the submission's thread. Returns false if resources run out. */
+static bool start_submission(struct mail_submission *m, const struct mail_call *call)
+{
+    for (const char *const *address = call->recipients; *address != NULL; address++) {
+        struct curl_slist *longer = curl_slist_append(m->recipients, *address);
+        if (longer == NULL) {
+            return false;
+        }
+        m->recipients = longer;
+    }
+    buf_put(&m->message, call->message.data, call->message.len);
+    m->easy = curl_easy_init();
+    if (m->easy == NULL || m->message.failed) {
+        return false;
+    }
+    set_options(m, call);
+    return uv_thread_create(&m->thread, run_submission, m) == 0;
+}
+
+/* Implements mail_sink.send. */
+static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, struct error *e)
+{
+    struct mail_client *c = arg;
+    if (call->message.len > OUTGOING_BODY_BYTES_MAX) {
+        return error_set(e, ERR_TOOBIG, "the message is larger than %d bytes",
+                         OUTGOING_BODY_BYTES_MAX);
+    }
+    if (c->open_count >= MAIL_OPEN_MAX) {
+        return error_set(e, ERR_BUSY, "this node is already sending %d messages; try again shortly",
+                         MAIL_OPEN_MAX);
+    }
+    struct mail_submission *m = mem_zalloc(sizeof *m);
+    if (m == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    m->client = c;
+    m->cb = call->cb;
+    m->arg = call->arg;
+    *id = m->id = ++c->last_id;
+    LIST_PUSH(&c->submissions, m);
+    c->open_count++;
+    if (!start_submission(m, call)) {
+        free_submission(m);
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    return 0;
+}
+
+/* Implements mail_sink.cancel. */
+static void cancel_mail(void *arg, uint64_t id)
+{
+    struct mail_client *c = arg;
+    for (struct mail_submission *m = c->submissions; m != NULL; m = m->next) {
+        if (m->id == id) {
+            m->cb = NULL;
+            abort_submission(m);
+        }
+    }
+}
+
+int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
+                    struct mail_sink *sink, struct error *e)
+{
+    struct mail_client *c = mem_zalloc(sizeof *c);
+    if (c == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
+        uv_async_init(loop, &c->wakeup, on_wakeup) != 0) {
+        mem_free(c);
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    c->wakeup.data = c;
+    c->config = config;
+    *sink = (struct mail_sink){
+        .arg = c, .sender = config->from, .send = send_mail, .cancel = cancel_mail
+    };
+    *out = c;
+    return 0;
+}
+
+static void on_wakeup_closed(uv_handle_t *handle) { mem_free(handle->data); }
+
+void mail_client_free(struct mail_client *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    for (struct mail_submission *m = c->submissions; m != NULL; m = m->next) {
+        abort_submission(m);
+    }
+    while (c->submissions != NULL) {
+        finish_submission(c->submissions);
+    }
+    curl_global_cleanup();
+    uv_close((uv_handle_t *)&c->wakeup, on_wakeup_closed);
+}

@@ -1,0 +1,21 @@
+/* An SMTP client that submits messages to the relay in the profile. It verifies the relay's
+ * certificate, and never falls back to an unencrypted connection. */
+#ifndef USHER_NET_MAIL_CLIENT_H
+#define USHER_NET_MAIL_CLIENT_H
+
+#include <uv.h>
+
+#include "script/config.h"
+#include "script/mail_call.h"
+
+struct mail_client;
+
+/* Creates a client and fills in `sink`, through which it is used. `config` must outlive the client.
+ * Returns 0 or ERR_NOMEM. */
+int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
+                    struct mail_sink *sink, struct error *e);
+/* Aborts all open messages with ERR_CANCELED, which blocks for up to a second, and frees `c`, which
+ * may be NULL. The event loop must then run once more to close the handle. */
+void mail_client_free(struct mail_client *c);
+
+#endif

@@ -1,0 +1,76 @@
+/* host.mail() submits a message and suspends the task until the relay has replied.
+ * lua/node/mail_request.lua builds mail{...} on it. */
+#include "base/limits.h"
+#include "sandbox/secret.h"
+#include "script/library/library.h"
+#include "script/tasks/task.h"
+
+/* Stores the result of a submission in its await, and wakes the task. */
+static void on_submitted(void *arg, const struct error *e)
+{
+    struct await *a = arg;
+    if (e != NULL) {
+        a->code = e->code;
+        a->error = *e;
+    }
+    await_ready(a);
+}
+
+static void cancel_submission(struct scripts *s, struct await *a)
+{
+    s->mail.cancel(s->mail.arg, a->number);
+}
+
+/* Resumes the task with true, or with nil, message, code and hint. */
+static int mail_done(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return await_true(L, await_end(L));
+}
+
+/* Returns the string or secret at `index`, or NULL if that value is nil. */
+static const char *optional_text(lua_State *L, int index)
+{
+    return lua_isnil(L, index) ? NULL : secret_or_string(L, index).data;
+}
+
+/* Implements host.mail(message, user or nil, password or nil, sender, recipient, ...). */
+int host_mail(lua_State *L)
+{
+    struct task *t = task_current(L);
+    const struct mail_sink *sink = &t->vm->scripts->mail;
+    const char *recipients[MAIL_RECIPIENTS_MAX + 1] = { NULL };
+    int count = lua_gettop(L) - 4;
+    if (sink->send == NULL || count < 1 || count > MAIL_RECIPIENTS_MAX) {
+        return luaL_error(L, "mail needs a relay and 1 to %d recipients", MAIL_RECIPIENTS_MAX);
+    }
+    for (int i = 0; i < count; i++) {
+        recipients[i] = luaL_checkstring(L, 5 + i);
+    }
+    struct mail_call call = { .user = optional_text(L, 2),
+                              .password = optional_text(L, 3),
+                              .sender = luaL_checkstring(L, 4),
+                              .recipients = recipients,
+                              .cb = on_submitted };
+    call.message.data = luaL_checklstring(L, 1, &call.message.len);
+    if (!lua_isyieldable(L)) {
+        return luaL_error(L, "mail cannot be called from inside a sort or gsub callback");
+    }
+    struct await *a = await_new(t);
+    if (a == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    call.arg = a;
+    a->cancel = cancel_submission;
+    a->code = sink->send(sink->arg, &call, &a->number, &a->error);
+    return a->code != 0 ? await_error(L, a) : await_yield(L, a, mail_done);
+}
+
+/* Implements host.mail_sender(), which returns the profile's mail.from, or nil without a relay. */
+int host_mail_sender(lua_State *L)
+{
+    lua_pushstring(L, script_vm(L)->scripts->mail.sender);
+    return 1;
+}
+
+void scripts_mail(struct scripts *s, const struct mail_sink *sink) { s->mail = *sink; }
