@@ -136,16 +136,10 @@ function M.find(tx, event, customer)
     return wait, M.place(tx, event, wait)
 end
 
---- Returns the key of the entry at the given position, as a cursor for M.list. Returns the last key if the list is
---- shorter, and nil for position 0.
+--- Returns a cursor for M.list that skips the given number of entries. It is nil for position 0.
 function M.key_at(tx, event, place)
-    local after
-    while place > 0 do
-        local keys = tx:keys(prefix_of(event), after, math.min(place, PAGE))
-        if #keys == 0 then break end
-        after, place = keys[#keys], place - #keys
-    end
-    return after
+    if place == 0 then return nil end
+    return tx:key_at(prefix_of(event), place) or prefix_of(event) .. "\xff"
 end
 
 --- Adds a customer to the end of the list.

@@ -324,6 +324,12 @@ function Tx:set(key, value) end
 ---@return string[] keys The keys.
 function Tx:keys(prefix, after, limit) end
 
+--- Returns the key at a position in the sorted list of keys with a prefix, without reading the keys before it.
+---@param prefix string Count only keys that start with this text. It must not be empty.
+---@param position integer The position, starting at 1.
+---@return string? key The key, or nil if there are fewer keys.
+function Tx:key_at(prefix, position) end
+
 --- Sends a notification to the `commit` handlers of node scripts. They receive it after the log entry has committed.
 ---@param name string The name of the notification.
 ---@param value? any Its data, which must be encodable as JSON.

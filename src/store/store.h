@@ -282,6 +282,9 @@ bool store_kv(const struct store *s, struct span key, struct span *value);
  * cb returns false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg);
+/* Returns the key at a position, counted from 0, among those that start with `prefix`. It is empty
+ * if there is none. It takes logarithmic time. */
+struct span store_key_at(const struct store *s, struct span prefix, uint64_t position);
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out);
 uint64_t store_results_total(const struct store *s);
 uint64_t store_oldest_result_ms(const struct store *s); /* UINT64_MAX if there is none. */

@@ -303,6 +303,23 @@ static int tx_keys(lua_State *L)
     return 1;
 }
 
+/* tx:key_at(prefix, position) returns one of the keys that start with a prefix, or nil. */
+static int tx_key_at(lua_State *L)
+{
+    object_check_tx(L);
+    struct span prefix = vm_check_span(L, 2, "the prefix");
+    lua_Integer position = luaL_checkinteger(L, 3);
+    luaL_argcheck(L, prefix.len > 0, 2, "the prefix must not be empty");
+    struct span key =
+        position > 0 ? store_key_at(vm_store(L), prefix, (uint64_t)position - 1) : SPAN_EMPTY;
+    if (key.len == 0) {
+        lua_pushnil(L);
+    } else {
+        vm_push_span(L, key);
+    }
+    return 1;
+}
+
 /* tx:charts([after[, limit]]) returns a list of chart IDs. */
 static int tx_charts(lua_State *L)
 {
@@ -362,19 +379,10 @@ static int tx_raw(lua_State *L)
 }
 
 const luaL_Reg tx_read_methods[] = {
-    { "raw", tx_raw },
-    { "event", tx_event },
-    { "order", tx_order },
-    { "chart", tx_chart },
-    { "settings", tx_settings },
-    { "rulesets", tx_rulesets },
-    { "count", tx_count },
-    { "random", tx_random },
-    { "orders", tx_orders },
-    { "keys", tx_keys },
-    { "events", tx_events },
-    { "charts", tx_charts },
-    { "each_order", tx_each_order },
-    { "tickets", tx_tickets },
+    { "raw", tx_raw },       { "event", tx_event },           { "order", tx_order },
+    { "chart", tx_chart },   { "settings", tx_settings },     { "rulesets", tx_rulesets },
+    { "count", tx_count },   { "random", tx_random },         { "orders", tx_orders },
+    { "keys", tx_keys },     { "key_at", tx_key_at },         { "events", tx_events },
+    { "charts", tx_charts }, { "each_order", tx_each_order }, { "tickets", tx_tickets },
     { NULL, NULL },
 };

@@ -93,3 +93,11 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
         at = tree_after(s->kv, at->key, false);
     }
 }
+
+struct span store_key_at(const struct store *s, struct span prefix, uint64_t position)
+{
+    const struct tree_node *n = tree_skip(s->kv, prefix, position);
+    bool found = n != NULL && n->key.len >= prefix.len &&
+                 span_eq(span_make(n->key.data, prefix.len), prefix);
+    return found ? n->key : SPAN_EMPTY;
+}

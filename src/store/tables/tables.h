@@ -105,7 +105,8 @@ void table_remove(struct table *t, uint64_t hash, uint32_t n);
 
 struct tree_node {
     struct tree_node *left, *right;
-    uint64_t rank;
+    uint32_t rank;
+    uint32_t size;   /* The number of nodes in this subtree. */
     struct span key; /* Points into the object that contains the node. */
 };
 
@@ -121,6 +122,9 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
 /* Returns the first node whose key is greater than `after` (or equal, if `equal` is set), or NULL
  * if there is none. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal);
+/* Returns the node that comes `skip` nodes after the first one whose key is not less than `from`,
+ * or NULL if there is none. It takes logarithmic time. */
+struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip);
 int span_compare(struct span a, struct span b);
 
 #endif

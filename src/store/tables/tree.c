@@ -53,30 +53,52 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
     *below = *above = NULL;
 }
 
+static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size : 0; }
+
+/* Corrects the sizes along the right or the left edge of a tree, which a split has changed. Returns
+ * the tree's size. */
+static uint32_t recount_edge(struct tree_node *t, bool right)
+{
+    uint32_t total = 0;
+    for (const struct tree_node *at = t; at != NULL; at = right ? at->right : at->left) {
+        total += 1 + size_of(right ? at->left : at->right);
+    }
+    for (uint32_t rest = total; t != NULL; t = right ? t->right : t->left) {
+        t->size = rest;
+        rest -= 1 + size_of(right ? t->left : t->right);
+    }
+    return total;
+}
+
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
-    n->rank = hash64(n->key.data, n->key.len);
+    n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);
     while (*root != NULL && (*root)->rank >= n->rank) {
+        (*root)->size++;
         root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
     struct tree_node *t = *root;
     *root = n;
     split_tree(t, n->key, &n->left, &n->right);
+    n->size = 1 + recount_edge(n->left, true) + recount_edge(n->right, false);
 }
 
 void tree_remove(struct tree_node **root, struct tree_node *n)
 {
     while (*root != n) {
         ASSERT(*root != NULL);
+        (*root)->size--;
         root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
     struct tree_node *a = n->left, *b = n->right;
     while (a != NULL && b != NULL) {
         if (a->rank >= b->rank) {
+            a->size += b->size;
             *root = a;
             root = &a->right;
             a = a->right;
         } else {
+            b->size += a->size;
             *root = b;
             root = &b->left;
             b = b->left;
@@ -143,4 +165,20 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
         }
     }
     return best;
+}
+
+struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
+{
+    uint64_t position = skip;
+    for (const struct tree_node *t = root; t != NULL;) {
+        bool before = span_compare(t->key, from) < 0;
+        position += before ? 1 + size_of(t->left) : 0;
+        t = before ? t->right : t->left;
+    }
+    while (root != NULL && position != size_of(root->left)) {
+        bool after = position > size_of(root->left);
+        position -= after ? 1 + size_of(root->left) : 0;
+        root = after ? root->right : root->left;
+    }
+    return root;
 }

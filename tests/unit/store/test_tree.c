@@ -63,11 +63,37 @@ static void test_prefetch_changes_nothing(void **state)
     }
 }
 
+/* Skipping n nodes reaches the same node as n single steps, after any insertions and removals. */
+static void test_skip_agrees_with_single_steps(void **state)
+{
+    (void)state;
+    static struct tree_node nodes[KEYS];
+    struct tree_node *root = NULL;
+    for (uint32_t step = 0; step < 3000; step++) {
+        uint32_t n = (uint32_t)(hash_mix(step, 1) % KEYS);
+        struct tree_node *present = tree_find(root, make_key(n));
+        if (present != NULL) {
+            tree_remove(&root, present);
+        } else {
+            nodes[n].key = make_key(n);
+            tree_insert(&root, &nodes[n]);
+        }
+        struct span from = make_key(step % KEYS);
+        uint64_t skip = 0;
+        for (const struct tree_node *at = tree_after(root, from, true); at != NULL;
+             at = tree_after(root, at->key, false)) {
+            assert_ptr_equal(tree_skip(root, from, skip++), at);
+        }
+        assert_null(tree_skip(root, from, skip));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_order_is_bytewise),
         cmocka_unit_test(test_prefetch_changes_nothing),
+        cmocka_unit_test(test_skip_agrees_with_single_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
