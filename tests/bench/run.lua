@@ -2,8 +2,13 @@
 --- on the same disk. It prints JSON lines as it goes, and finally the ratios between results of the same round.
 ---
 --- Options: --seconds N (per measurement, default 4), --rounds N (default 3; the median is reported), --quick (one
---- short round without etcd) and --no-etcd.
+--- short round without etcd) and --no-etcd. `./dev bench NAME [ARG...]` runs only scenarios/NAME.lua.
 package.path = "./?.lua;" .. package.path
+if arg[1] and not arg[1]:find "^%-" then
+    local scenario = assert(loadfile(("tests/bench/scenarios/%s.lua"):format(table.remove(arg, 1))))
+    return scenario(table.unpack(arg))
+end
+
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
