@@ -3,6 +3,7 @@
 local node = ...
 
 local LIMIT_DEFAULT, LIMIT_MAX = 100, 1000
+local TICKET_CODE_LENGTH = 20 -- Without its hyphens.
 local COLUMNS = { "order", "status", "name", "email", "phone", "customer", "event", "seats", "price", "currency" }
 
 --- Returns one contact detail of an order, from its contact or else from its metadata.
@@ -36,6 +37,13 @@ local function next_command(req, text, last)
     return table.concat(words, " ")
 end
 
+--- Returns the ID of the order that a text is a valid ticket code of, or nil.
+local function order_of_ticket(text)
+    local code = text:gsub("[%s-]", "")
+    local ticket = #code == TICKET_CODE_LENGTH and usher.call("usher:ticket", { code = code, ["local"] = true })
+    return ticket and ticket.order or nil
+end
+
 local function search(_, req)
     local text, limit = table.concat(req.text, " "), req.limit or LIMIT_DEFAULT
     if limit < 1 or limit > LIMIT_MAX then
@@ -44,13 +52,13 @@ local function search(_, req)
     -- Like every local read, this waits until the node has applied the caller's own writes.
     local orders, message, code, hint = usher.call("usher:lookup-orders", {})
     if not orders then return nil, message, code, hint end
-    local ids, more
-    if #orders == 0 then
+    local ids, more = { order_of_ticket(text) }, false
+    if #ids == 0 then
         ids, more, code = node.search(text, limit, req.event, req.after)
         if not ids then return nil, more, code end
-        orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
-        if not orders then return nil, message, code, hint end
     end
+    orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
+    if not orders then return nil, message, code, hint end
     local rows = found_orders(orders)
     if more and #ids > 0 then rows[#rows + 1] = { more = true, next = next_command(req, text, ids[#ids]) } end
     return rows, { columns = COLUMNS }
@@ -63,8 +71,8 @@ return command {
     example = "search ann --limit 10",
     description = [[Searches all orders of all events, including those that have ended, and lists the newest first.
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
-        the order's ID. Case, accents, apostrophes and the order of the words do not matter. A ticket code finds its
-        order.
+        the order's ID. Case, accents, apostrophes and the order of the words do not matter. A valid ticket code
+        finds its order, whichever event is given.
 
         The search text is never logged, and `monitor` does not show it.]],
     args = { { "text", "string", many = true, meta = "WORD", help = "the words to search for" } },

@@ -1,0 +1,139 @@
+--- The commands `takings` and `sales`, as JSON and as CSV.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+
+local POLICY = [[return policy { name = "priced",
+    price = require("usher.rules").price_zones { stalls = { 2000, child = 500 }, default = 1000 },
+    charges = { { text = "Fee", per = "order", price = 150 } } }]]
+
+describe("a report", function()
+    local c, web, till_key
+    local function add_event(id, currency)
+        c:must(1, "add-event", id, "--currency", currency,
+            '[{"row":"A","seats":9,"category":"stalls"},{"row":"B","seats":9,"category":"+1+1"}]')
+    end
+    local function import(event, seat, at, method)
+        return c:must(1, "book", event, "ann", seat, "--booked-at", at, "--method", method).order
+    end
+    --- Runs a report and returns the given fields of each row as a line.
+    local function lines(fields, ...)
+        local out = {}
+        for i, row in ipairs(c:must(1, ...)) do
+            out[i] = fields:gsub("%S+", function(name) return math.tointeger(row[name]) or row[name] or "-" end)
+        end
+        return out
+    end
+
+    setup(function()
+        local port = cluster.free_port()
+        c = cluster.new { n = 1, profile = ([[keep_ended = "1s",
+            web = { listen = "localhost:%d", shop = { time_zone = "Europe/Berlin" } }]]):format(port) }
+        web = curl.new(port)
+        cluster.write(c.dir .. "/policy.lua", POLICY)
+        assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua")))
+        add_event("old", "EUR")
+        add_event("yen", "JPY")
+        -- In Berlin, 30 March 2025 has 23 hours.
+        import("old", "A1", "2025-03-29T22:59:59Z", "cash")
+        import("old", "A2", "2025-03-29T23:00:00Z", "cash")
+        import("old", "B1", "2025-03-30T21:59:59Z", "card")
+        import("old", "A3", "2025-03-30T22:00:00Z", "cash")
+        import("yen", "A1", "2025-03-30T12:00:00Z", "cash")
+        till_key = c:must(1, "key", "create", "till", "--access", "operator").key
+    end)
+    teardown(function() c:close() end)
+
+    it("follows the days of the shop's time zone, and keeps currencies apart", function()
+        assert.same({ "2025-03-29 cash EUR 2150 Europe/Berlin", "2025-03-30 card EUR 1150 Europe/Berlin",
+            "2025-03-30 cash EUR 2150 Europe/Berlin", "2025-03-30 cash JPY 2150 Europe/Berlin",
+            "2025-03-31 cash EUR 2150 Europe/Berlin" },
+            lines("day method currency net zone", "takings", "--from", "2025-03-01", "--to", "2025-03-31"))
+    end)
+
+    it("accepts another zone, a single day and times", function()
+        local function euros(...) return lines("day payments", "takings", "--event", "old", "--by", "day", ...) end
+        assert.same({ "2025-03-29 2", "2025-03-30 2" },
+            euros("--from", "2025-01-01", "--to", "2025-12-31", "--zone", "UTC"))
+        assert.same({ "2025-03-30 2" }, euros("--from", "2025-03-30", "--to", "2025-03-30"))
+        assert.same({ "2025-03-30 1" }, euros("--from", "2025-03-30 00:00", "--to", "2025-03-30 23:59:59"))
+        assert.same({ "2025-03-30 1" }, euros("--from", "2025-03-30T21:00:00Z", "--to", "2025-03-31T00:00:00+02:00"))
+        -- In Santiago, 7 September 2025 has no midnight.
+        assert.same({}, euros("--from", "2025-09-07", "--to", "2025-09-07", "--zone", "America/Santiago"))
+    end)
+
+    it("counts an unpaid order as a sale, and as takings once it is paid", function()
+        add_event("door", "EUR")
+        local order = c:must(1, "book", "door", "bob", "A1", "A2=child", "B1", "--unpaid").order
+        c:must(1, "hold", "door", "cy", "A3")
+        local period = { "--event", "door", "--from", "yesterday" }
+        assert.same({ "- - 0 0 150 150", "+1+1 - 1 1000 0 1000", "stalls - 1 2000 0 2000", "stalls child 1 500 0 500" },
+            lines("category type tickets ticket_prices charges total", "sales", table.unpack(period)))
+        assert.same({}, c:must(1, "takings", table.unpack(period)))
+        assert.equal(200, (web:post(1, "/v1/pay", { order = order, method = "card" },
+            "-H", "Authorization: Bearer " .. till_key)))
+        assert.same({ "key:till card 1 3650" }, lines("user method payments received", "takings", table.unpack(period)))
+        assert.same({}, c:must(1, "takings", "--user", "other", table.unpack(period)))
+    end)
+
+    it("subtracts a refund when it is made, also after the order and its event are gone", function()
+        add_event("gone", "EUR")
+        local function totals()
+            local period = { "--event", "gone", "--from", "yesterday", "--by", "event" }
+            return { lines("received refunded net", "takings", table.unpack(period))[1],
+                lines("tickets total", "sales", table.unpack(period))[1] }
+        end
+        local order = c:must(1, "book", "gone", "dan", "A1", "A2", "--method", "cash").order
+        c:must(1, "split", order, "A2")
+        assert.same({ "4150 0 4150", "2 4150" }, totals())
+        c:must(1, "remove-event", "gone", "--cancel-orders")
+        assert.same({ "4150 0 4150" }, totals())
+        process.wait_for("the order is deleted", 20, function()
+            c:must(1, "set", "tick", "1")
+            return not c:call(1, "order", order)
+        end)
+        c:must(1, "refund", order, "1000")
+        assert.same({ "4150 1000 3150" }, totals())
+    end)
+
+    it("is a spreadsheet file over HTTP and on the command line", function()
+        local file = "\u{FEFF}category,currency,tickets,ticket_prices,charges,total,zone\r\n"
+            .. ",EUR,0,0.00,3.00,3.00,Europe/Berlin\r\n,JPY,0,0,150,150,Europe/Berlin\r\n"
+            .. "'+1+1,EUR,1,10.00,0.00,10.00,Europe/Berlin\r\n"
+            .. "stalls,EUR,1,20.00,0.00,20.00,Europe/Berlin\r\nstalls,JPY,1,2000,0,2000,Europe/Berlin\r\n"
+        local status, body, headers = web:get(1, "/v1/reports/sales.csv?from=2025-03-30&to=2025-03-30&by=category")
+        assert.same({ 200, file, "text/csv; charset=utf-8" }, { status, body, headers["content-type"] })
+        local function printed(...)
+            return (select(2, c:run("sales", "--from", "2025-03-30", "--to", "2025-03-30", "--by", "category", ...)))
+        end
+        assert.equal(file, printed "--csv")
+        assert.equal(file:sub(4):gsub("\r", ""), printed("-w", "csv"))
+        assert.equal(200, (web:get(1, "/v1/reports/takings.csv")))
+        assert.equal(400, (web:get(1, "/v1/reports/takings.csv?by=type")))
+    end)
+
+    it("can have more rows than one slice handles", function()
+        c:must(1, "add-event", "long", '[{"row":"A","seats":1200}]', "--currency", "EUR")
+        local requests = {}
+        for i = 1, 1200 do
+            requests[i] = ("book long eve A%d --booked-at %s"):format(i,
+                os.date("!%Y-%m-%dT12:00:00Z", 1.5e9 - i * 86400))
+        end
+        assert(c:call(1, "BATCH", table.unpack(requests, 1, 600)))
+        assert(c:call(1, "BATCH", table.unpack(requests, 601)))
+        local rows = c:must(1, "takings", "--from", "2000-01-01", "--event", "long")
+        assert.equal(1200, #rows)
+        for i = 2, #rows do assert.is_true(rows[i - 1].day < rows[i].day) end
+    end)
+
+    it("rejects an invalid period, zone or group", function()
+        for _, words in ipairs {
+            { "--from", "2025-02-30" }, { "--from", "soon" }, { "--from", "2025-03-02", "--to", "2025-03-01" },
+            { "--to", "2025-03-01" }, { "--from", "2025-03-30 02:30" }, { "--zone", "Mars/Base" }, { "--by", "seat" },
+            { "--to", "9999-01-01" },
+        } do
+            local _, message = c:call(1, "takings", table.unpack(words))
+            assert.equal("BADARG", message and message:match "%u+", table.concat(words, " "))
+        end
+    end)
+end)
