@@ -206,6 +206,14 @@ local function extend(tx, req)
     if order.status == "booked" then
         deny { code = "CONFLICT", message = "the order is booked, so there is no hold to extend" }
     end
+    if req["until"] then
+        if tx.user.access ~= "operator" and tx.user.access ~= "admin" then
+            deny { code = "NOPERM", message = "only an operator can use --until" }
+        end
+        if req.ttl then deny { code = "BADARG", message = "--ttl and --until cannot be combined" } end
+        helpers.check_deadline(tx, req["until"])
+        return tx:extend(order, req["until"], { rules = false })
+    end
     local ends_at = tx.now + (req.ttl or helpers.hold_ttl(tx, order.seats))
     if ends_at < order.expires_at then return helpers.with(tx, order, { already = true }) end
     return tx:extend(order, ends_at)
@@ -404,7 +412,8 @@ return {
             and never later than `hold_max` after the hold was created. Returns the order, with `"already": true` if it
             already lasts longer.]],
         args = { ORDER },
-        options = { TTL },
+        options = { TTL,
+            { "until", "time", meta = "T", help = "for an operator: the new deadline, regardless of `hold_max`" } },
         guest = { args = { "order" }, order = "order" },
         errors = {
             NOTFOUND = "The order does not exist.",

@@ -53,6 +53,14 @@ function M.need_live(order)
     end
 end
 
+--- Rejects the deadline of a reservation unless it is in the next two years.
+---@param until_ms integer
+function M.check_deadline(tx, until_ms)
+    if until_ms <= tx.now or until_ms > tx.now + 731 * 86400000 then
+        deny { code = "BADARG", message = "--until must be in the future, and at most two years ahead" }
+    end
+end
+
 --- Returns the usual response for an order, with the additional fields in `extra`, such as `already`.
 ---@param order Order
 ---@param extra table

@@ -38,6 +38,7 @@ enum order_field {
     ORDER_REMOVED_PLACES = 10, /* The names of places whose event has been removed. */
     ORDER_TICKET_STATE = 11,   /* See policy/objects/orders/order_tickets.h. */
     ORDER_TICKETS = 12,        /* The identity of each ticket, and when it was scanned. */
+    ORDER_PAYMENT_LOCK = 14,   /* See lua/engine/payment_attempts.lua. */
     ORDER_FIELDS_END = 32
 };
 
@@ -47,6 +48,7 @@ enum { REFUND_AT, REFUND_KEPT, REFUND_PRICE, REFUND_SEATS };
 enum { CONTACT_NAME, CONTACT_EMAIL, CONTACT_PHONE, CONTACT_LANGUAGE };
 enum { TICKET_STATE_SERIAL, TICKET_STATE_ID_ADMITS };
 enum { TICKET_ISSUER, TICKET_SERIAL, TICKET_SCANNED_AT, TICKET_DOOR };
+enum { PAYMENT_LOCK_EXPIRES_AT };
 enum { REMOVED_EVENT, REMOVED_SEAT, REMOVED_CATEGORY, REMOVED_CURRENCY };
 
 enum order_column_type {

@@ -148,6 +148,37 @@ static void apply_effect(lua_State *L, const struct effect *f)
     vm_reject(L, &e);
 }
 
+/* Returns whether the effect changes what the buyer of an order is paying for, or ends the order's
+ * hold before `locked_until_ms`. */
+static bool alters_purchase(const struct effect *f, const struct order *o, uint64_t locked_until_ms)
+{
+    switch (f->kind) {
+    case EFFECT_AMEND: return (f->set & SET_PRICE) != 0 && f->price != o->price;
+    case EFFECT_EXTEND: return f->until_ms < locked_until_ms;
+    default: return true;
+    }
+}
+
+/* Raises CONFLICT if the effect would alter the order with this ID while a payment attempt is open
+ * for it. The check is here so that it also covers a policy's own commands. */
+static void reject_if_being_paid(lua_State *L, const struct effect *f, struct span id)
+{
+    const struct order *o = id.len > 0 ? store_order(vm_store(L), id) : NULL;
+    struct order_row lock;
+    if (o == NULL || !order_live(o) ||
+        !store_order_row(vm_store(L), o, ORDER_PAYMENT_LOCK, &lock)) {
+        return;
+    }
+    uint64_t until_ms = (uint64_t)lock.number[PAYMENT_LOCK_EXPIRES_AT];
+    if (until_ms > vm_of(L)->now_ms && alters_purchase(f, o, until_ms)) {
+        struct error e = { 0 };
+        (void)error_set(&e, ERR_CONFLICT,
+                        "the order cannot change while a payment for it is in progress");
+        error_hint(&e, "finish or cancel the payment first; staff can end it with expire-payment");
+        vm_reject(L, &e);
+    }
+}
+
 void do_effect(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);
@@ -157,6 +188,10 @@ void do_effect(lua_State *L, const struct effect *f)
     }
     if (p->read_only) {
         luaL_error(L, "this command is read-only and cannot change anything");
+    }
+    if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {
+        reject_if_being_paid(L, f, f->id);
+        reject_if_being_paid(L, f, f->id2);
     }
     if (tickets_affected_by(s, f)) {
         tickets_apply_effect(L, f, apply_effect);

@@ -187,6 +187,37 @@ void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
+/* The arguments of run_one_participant(). */
+struct hook_participant {
+    enum hook hook;
+    const struct places *removed;
+    size_t turn;
+};
+
+/* Runs the hook that argument 1 describes for the order in argument 2. */
+static int run_one_participant(lua_State *L)
+{
+    const struct hook_participant *one = lua_touserdata(L, 1);
+    run_turns(L, one->hook, 2, one->removed, 0, one->turn, one->turn);
+    return 0;
+}
+
+void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
+{
+    struct policy *p = vm_of(L);
+    struct hook_participant one = { hook, removed, 0 };
+    for (; p->active.hooks && one.turn <= p->plugins.hooks_count[hook]; one.turn++) {
+        size_t mark = store_tx_mark(p->store);
+        lua_pushcfunction(L, run_one_participant);
+        lua_pushlightuserdata(L, &one);
+        lua_pushvalue(L, order);
+        if (lua_pcall(L, 2, 0, 0) != LUA_OK) {
+            store_tx_undo_to(p->store, mark);
+            lua_pop(L, 1);
+        }
+    }
+}
+
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
     int own = vm_of(L)->active.sets[0].hooks[hook];

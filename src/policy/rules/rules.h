@@ -109,6 +109,9 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
 /* Like hooks_run(), but for one participant: `turn` is 0 for the policy, and counts the plugins
  * that have the hook from 1. [-0, +0] */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
+/* Like hooks_run(), but the hook of a policy or plugin that fails is undone and ignored. `order`
+ * must be a positive stack index. */
+void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed);
 /* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
  * and pushes nothing if there is none. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);

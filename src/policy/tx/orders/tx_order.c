@@ -69,8 +69,22 @@ static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
     return vm_reject(L, &e);
 }
 
-/* tx:extend(order, until_ms) sets a hold's expiry time, subject to the "extend" rules, and returns
- * the order. */
+/* Returns the option `rules` of tx:extend, from the optional table at `index`. */
+static bool read_extend_options(lua_State *L, int index)
+{
+    static const char *const names[] = { "rules", NULL };
+    bool rules = true;
+    if (!lua_isnoneornil(L, index)) {
+        luaL_checktype(L, index, LUA_TTABLE);
+        for (lua_pushnil(L); vm_fields_next(L, index, names, "tx:extend") >= 0; lua_pop(L, 1)) {
+            rules = lua_toboolean(L, -1);
+        }
+    }
+    return rules;
+}
+
+/* tx:extend(order, until_ms[, {rules=}]) sets a hold's expiry time and returns the order. Unless
+ * `rules` is false, `hold_max` and the "extend" rules apply. */
 static int tx_extend(lua_State *L)
 {
     object_check_tx(L);
@@ -78,14 +92,17 @@ static int tx_extend(lua_State *L)
     struct span id = check_id(L, 2, &o);
     lua_Integer until = luaL_checkinteger(L, 3);
     luaL_argcheck(L, until >= 0, 3, "a time in milliseconds expected");
-    for (uint32_t i = 0; i < o->places_count; i++) {
+    bool rules = read_extend_options(L, 4);
+    for (uint32_t i = 0; rules && i < o->places_count; i++) {
         const struct event *ev = vm_event(L, o->places[i].event);
         uint64_t max = ruleset_of(L, ev)->hold_max_ms;
         if (o->status == ORDER_HELD && (uint64_t)until > o->first_held_ms + max) {
             reject_hold_too_long(L, max, o->first_held_ms + max);
         }
     }
-    enforce_extend_rules(L, id, (uint64_t)until);
+    if (rules) {
+        enforce_extend_rules(L, id, (uint64_t)until);
+    }
     struct effect f = { .kind = EFFECT_EXTEND, .id = id, .until_ms = (uint64_t)until };
     do_effect(L, &f);
     return push_order(L, id);
@@ -124,18 +141,19 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
 }
 
 struct finish_options {
-    bool refund_fees, owed;
+    bool refund_fees, owed, force;
 };
 
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
-    static const char *const names[] = { "refund_fees", "owed", NULL };
-    struct finish_options options = { false, false };
+    static const char *const names[] = { "refund_fees", "owed", "force", NULL };
+    struct finish_options options = { 0 };
+    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force };
     if (!lua_isnil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
-            *(i == 0 ? &options.refund_fees : &options.owed) = lua_toboolean(L, -1);
+            *flags[i] = lua_toboolean(L, -1);
         }
     }
     return options;
@@ -153,8 +171,8 @@ static void reprice_after_finish(lua_State *L, struct span id, struct places *be
     }
 }
 
-/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=}]]) ends the
- * order, or removes only `seats` from it, and returns the order. */
+/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=, force=}]]) ends
+ * the order, or removes only `seats` from it, and returns the order. */
 static int do_finish(lua_State *L)
 {
     object_check_tx(L);
@@ -189,7 +207,11 @@ static int do_finish(lua_State *L)
     }
     money_record_sale(L, id, purchase_save_refund(L, id, &value, p, options.refund_fees));
     (void)push_order(L, id);
-    hooks_run(L, hook_for_status(how), lua_gettop(L), removed, 0);
+    if (options.force) {
+        hooks_run_without_veto(L, hook_for_status(how), lua_gettop(L), removed);
+    } else {
+        hooks_run(L, hook_for_status(how), lua_gettop(L), removed, 0);
+    }
     money_refund_surplus(L, id, options.owed);
     return 1;
 }

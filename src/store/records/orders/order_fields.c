@@ -41,6 +41,8 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
     [ORDER_TICKETS] = { "tickets", SHAPE_TICKETS, 0, {
         { "issuer", COLUMN_TEXT }, { "serial", COLUMN_OPTIONAL_INT },
         { "scanned_at", COLUMN_OPTIONAL_INT }, { "door", COLUMN_TEXT } } },
+    [ORDER_PAYMENT_LOCK] = { "payment_lock", SHAPE_ROW, NOT_COPIED_BY_SPLIT, {
+        { "expires_at", COLUMN_INT }, { "hold_expires_at", COLUMN_OPTIONAL_INT } } },
 };
 /* clang-format on */
 

@@ -1,0 +1,303 @@
+--- The commands for online payments: start-payment, set-payment, settle, expire-payment, payment and payments.
+local attempts = require "engine.payment_attempts"
+local helpers = require "engine.order_helpers"
+local settlement = require "engine.settlement"
+
+local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
+local ORDERS_MAX = 50 -- The most orders in one attempt.
+local ATTEMPTS_MAX = 20 -- The most attempts for one order, which bounds how long a hold can be prolonged.
+local REFERENCE_BYTES_MAX, DATA_BYTES_MAX = 255, 4096
+local PAGE_ROWS = 200
+
+local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
+
+--- Returns the response for an attempt, with `already` if the request changed nothing.
+local function response_of(attempt, already)
+    attempt.already = already
+    return attempt
+end
+
+local function find_attempt(tx, id)
+    return attempts.find(tx, id) or reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, 64))
+end
+
+--- Rejects the request if a guest sent it, or if the cluster cannot store attempts yet.
+local function check_caller(tx)
+    if tx.user.guest then reject("NOPERM", nil, "guests cannot manage payment attempts") end
+    if tx.feature_level < 3 then
+        reject("CONFLICT", "upgrade all nodes", "payment attempts cannot be used while a node runs an older version")
+    end
+end
+
+local function check_provider(provider)
+    if not provider or #provider > 64 or not provider:find "^%l[%l%d_.-]*$" then
+        reject("BADARG", "give it with --provider, as in --provider stripe", "the provider needs a lowercase name")
+    end
+end
+
+--- Rejects a reference that is too long or that another attempt of the provider has.
+local function check_reference(tx, attempt, reference)
+    if #reference == 0 or #reference > REFERENCE_BYTES_MAX then
+        reject("BADARG", nil, "a reference must have 1 to %d bytes", REFERENCE_BYTES_MAX)
+    end
+    local other = attempts.find_reference(tx, attempt.provider, reference)
+    if other and other.payment ~= attempt.payment then
+        reject("CONFLICT", nil, "payment attempt %s already has this reference", other.payment)
+    end
+end
+
+--- Returns the time at which an attempt expires, given its duration from now.
+local function expiry_of(tx, started_at, ttl_ms)
+    if ttl_ms <= 0 or tx.now + ttl_ms > started_at + TTL_MAX_MS then
+        reject("BADARG", nil, "a payment attempt must last more than 0 seconds and at most 30 days")
+    end
+    return tx.now + ttl_ms
+end
+
+-- ---- Starting ----
+
+--- Rejects an order for which no payment can be started.
+local function check_payable(tx, order, currency)
+    helpers.need_live(order)
+    if order.status == "held" and order.expires_at <= tx.now then
+        reject("EXPIRED", "hold the seats again", "the hold of order %s has expired", order.id)
+    elseif order.balance <= 0 then
+        reject("CONFLICT", order.status == "held" and "use confirm" or nil, "order %s has no balance", order.id)
+    elseif not order.currency or order.currency ~= currency then
+        reject("CONFLICT", nil, "all orders of a payment must have the same currency, which their events set")
+    elseif #attempts.list(tx, { order = order.id }) >= ATTEMPTS_MAX then
+        reject("LIMIT", nil, "order %s already has %d payment attempts", order.id, ATTEMPTS_MAX)
+    end
+end
+
+local function start_payment(tx, req)
+    check_caller(tx)
+    check_provider(req.provider)
+    if #req.orders > ORDERS_MAX then reject("LIMIT", nil, "one payment can cover at most %d orders", ORDERS_MAX) end
+    local attempt = { provider = req.provider, status = "open", parts = json.list(), amount = 0, started_at = tx.now,
+        currency = req.orders[1].currency, expires_at = expiry_of(tx, tx.now, req.ttl or TTL_DEFAULT_MS) }
+    local seen = {}
+    for i, order in ipairs(req.orders) do
+        if seen[order.id] then reject("BADARG", nil, "order %s is listed twice", order.id) end
+        check_payable(tx, order, attempt.currency)
+        seen[order.id], attempt.parts[i] = true, { order = order.id, amount = order.balance }
+        attempt.amount = attempt.amount + order.balance
+    end
+    if req.amount and req.amount ~= attempt.amount then
+        reject("CONFLICT", "show the buyer the new total", "the balance is %d, not %d", attempt.amount, req.amount)
+    end
+    attempts.add(tx, attempt)
+    attempts.update_locks(tx, attempt)
+    return response_of(attempt)
+end
+
+--- Responds to a repeated request with the order's newest attempt at the provider.
+local function started_attempt(tx, req)
+    local newest
+    for _, attempt in ipairs(attempts.list(tx, { order = req.orders[1].id })) do
+        if attempt.provider == req.provider then newest = attempt end
+    end
+    return newest
+end
+
+local function set_payment(tx, req)
+    check_caller(tx)
+    local attempt = find_attempt(tx, req.payment)
+    if req.reference and req.reference ~= attempt.reference then
+        if attempt.reference then reject("CONFLICT", "start another attempt", "the reference cannot be changed") end
+        check_reference(tx, attempt, req.reference)
+        attempt.reference = req.reference
+    end
+    if req.data then
+        if #req.data > DATA_BYTES_MAX then reject("BADARG", nil, "--data can have at most %d bytes", DATA_BYTES_MAX) end
+        attempt.data = json.decode(helpers.merge_text(attempt.data and json.encode(attempt.data),
+            helpers.object_text(req.data, "data")))
+    end
+    if req.ttl and attempt.status == "open" then attempt.expires_at = expiry_of(tx, attempt.started_at, req.ttl) end
+    attempts.save(tx, attempt)
+    if req.ttl then attempts.update_locks(tx, attempt) end
+    return response_of(attempt)
+end
+
+-- ---- Ending ----
+
+local function settle(tx, req)
+    check_caller(tx)
+    local attempt = find_attempt(tx, req.payment)
+    local before = attempt.received
+    local received = { amount = req.amount, currency = req.currency:upper(),
+        reference = req.reference or before and before.reference or attempt.reference or attempt.payment }
+    if before and before.reference == received.reference and before.amount == received.amount
+        and before.currency == received.currency then
+        return response_of(attempt, true)
+    elseif before then
+        reject("CONFLICT", "record a second payment with pay --overpay", "the attempt was settled with another payment")
+    elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
+        reject("BADARG", nil, "the amount must be positive, and the currency a code such as EUR")
+    end
+    check_reference(tx, attempt, received.reference)
+    settlement.settle(tx, attempt, received)
+    return response_of(attempt)
+end
+
+local function expire_payment(tx, req)
+    check_caller(tx)
+    local attempt = find_attempt(tx, req.payment)
+    if attempt.status ~= "open" then return response_of(attempt, true) end
+    attempts.close(tx, attempt, req.failed and "failed" or "expired")
+    return response_of(attempt)
+end
+
+-- ---- Reading ----
+
+local function show_payment(tx, req) return response_of(find_attempt(tx, req.payment)) end
+
+local function payment_by_id_or_reference(tx, req)
+    if not req.provider then return show_payment(tx, req) end
+    check_provider(req.provider)
+    return response_of(#req.payment <= REFERENCE_BYTES_MAX and attempts.find_reference(tx, req.provider, req.payment)
+        or reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider))
+end
+
+local function list_payments(tx, req)
+    if req.order and req.open then reject("BADARG", nil, "an order cannot be combined with --open") end
+    if req.open then check_provider(req.open) end
+    if not req.order and not req.open and tx.user.access == "client" then
+        reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
+    end
+    local page = attempts.list(tx, { order = req.order, open_at = req.open }, req.after, PAGE_ROWS)
+    local is_full = #page == PAGE_ROWS
+    return helpers.list(page, is_full, is_full and ("payments%s --after %s")
+        :format(req.open and " --open " .. req.open or "", page[#page].payment))
+end
+
+local PAYMENT = { "payment", "string", meta = "PAYMENT", help = "the attempt's ID" }
+local NO_ATTEMPT = "The attempt does not exist."
+
+return {
+    command {
+        name = "start-payment", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "PaymentAttempt",
+        summary = "Start an online payment for one or more orders",
+        example = "start-payment 7H2K --provider stripe",
+        description = [[Creates a payment attempt for the balance of the orders. Call it before you send the buyer to
+            the provider, and use the attempt's ID as the idempotency key there. Until the attempt is settled or
+            expires, the orders' seats and prices cannot change, and their holds do not expire.
+
+            An order can have up to 20 attempts, for example after a declined card.]],
+        args = { { "orders", "order", many = true, meta = "ORDER", help = "the held or unpaid orders" } },
+        options = {
+            { "provider", "string", meta = "P", help = "the provider's name, which becomes the method; required" },
+            { "ttl", "duration", help = "how long the buyer has to pay, up to 30 days; defaults to 30 minutes" },
+            { "amount", "money", meta = "A", help = "the total that the buyer saw; fails if the balance differs" },
+        },
+        errors = {
+            BADARG = "The provider or the duration is invalid, or an order is listed twice.",
+            NOTFOUND = "An order does not exist.",
+            EXPIRED = "A hold has expired.",
+            LIMIT = "There are more than 50 orders, or an order already has 20 attempts.",
+            CONFLICT = "An order has ended or has no balance, the currencies differ, the balance differs from "
+                .. "`--amount`, or a node runs a version before 0.3.0.",
+        },
+        run = start_payment,
+        again = started_attempt,
+    },
+    command {
+        name = "set-payment", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "PaymentAttempt",
+        summary = "Store the provider's details with a payment attempt",
+        example = "set-payment P3F9 --reference cs_123",
+        description = [[Stores the provider's ID of the checkout, so that `payment --provider` finds the attempt when a
+            webhook arrives. If the provider decides how long the buyer has, pass that as `--ttl`.]],
+        args = { PAYMENT },
+        options = {
+            { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },
+            { "ttl", "duration", help = "how long from now an open attempt lasts" },
+            { "data", "json", help = "fields to merge into the attempt's `data`; do not store personal data there" },
+        },
+        errors = {
+            BADARG = "The reference, the duration or the data is invalid.",
+            NOTFOUND = NO_ATTEMPT,
+            CONFLICT = "The attempt already has another reference, or another attempt has this one.",
+        },
+        run = set_payment,
+        again = show_payment,
+    },
+    command {
+        name = "settle", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "PaymentAttempt",
+        summary = "Record that the provider has received a payment",
+        example = "settle P3F9 3500 EUR",
+        description = [[Records the money and books the attempt's orders, either all of them or none. An expired hold is
+            booked if its seats are still free and the rules allow it. Pass the amount and currency that the provider
+            reports. The response's `status` says what happened:
+
+            - `paid`: the orders are booked and paid.
+            - `returned`: they could not be booked, were already paid, or the amount was wrong. The ledger records the
+              payment and owes all of it as a refund.
+            - `unmatched`: the ledger cannot record the payment, because the currency is wrong or an order was deleted.
+              Refund it at the provider.
+
+            The command also works after the attempt has failed or expired. Repeating it changes nothing, and returns
+            `"already": true`.]],
+        args = {
+            PAYMENT,
+            { "amount", "money", help = "the amount received, in minor units" },
+            { "currency", "string", meta = "CURRENCY", help = "the currency received, such as EUR" },
+        },
+        options = {
+            { "reference", "string", meta = "R", help = "the provider's ID of the payment; defaults to the attempt's" },
+        },
+        errors = {
+            BADARG = "The amount, the currency or the reference is invalid.",
+            NOTFOUND = NO_ATTEMPT,
+            CONFLICT = "The attempt was settled with another payment, or another attempt has this reference.",
+        },
+        run = settle,
+        again = show_payment,
+    },
+    command {
+        name = "expire-payment", group = "orders", kind = "transaction", access = "client",
+        since = "0.3.0", response = "PaymentAttempt",
+        summary = "End a payment attempt that was not paid",
+        example = "expire-payment P3F9",
+        description = [[Ends an open attempt and unlocks its orders. It never cancels an order. A hold returns to its
+            earlier expiry time, but the buyer gets up to five minutes to try again. An attempt that is no longer open
+            is returned with `"already": true`.]],
+        args = { PAYMENT },
+        options = { { "failed", "bool", help = "record that the payment was declined or abandoned" } },
+        errors = { NOTFOUND = NO_ATTEMPT },
+        run = expire_payment,
+        again = show_payment,
+    },
+    command {
+        name = "payment", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.3.0", response = "PaymentAttempt",
+        summary = "Show a payment attempt",
+        example = "payment P3F9",
+        description = "Returns a payment attempt. Attempts are kept for 400 days.",
+        args = { PAYMENT },
+        options = { { "provider", "string", meta = "P", help = "treat the argument as this provider's reference" } },
+        errors = { BADARG = "The provider's name is invalid.", NOTFOUND = NO_ATTEMPT },
+        run = payment_by_id_or_reference,
+    },
+    command {
+        name = "payments", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.3.0", response = "PaymentAttempts",
+        summary = "List payment attempts",
+        example = "payments --open stripe",
+        description = [[Lists payment attempts, oldest first. An attempt stays `open` after its expiry time until you
+            settle or expire it, so that you can ask the provider about it one last time. Listing all attempts needs
+            operator access.]],
+        args = { { "order", "string", optional = true, meta = "ORDER", help = "only this order's attempts" } },
+        options = {
+            { "open", "string", meta = "PROVIDER", help = "only the open attempts at this provider" },
+            { "after", "string", meta = "PAYMENT", help = "continue the list after this attempt" },
+        },
+        errors = {
+            BADARG = "The provider's name is invalid, or an order is combined with `--open`.",
+            NOPERM = "A client named neither an order nor a provider.",
+        },
+        run = list_payments,
+    },
+}

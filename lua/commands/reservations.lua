@@ -1,0 +1,119 @@
+--- The box office's commands for unpaid reservations and for calling off an event: reserve and cancel-orders.
+local attempts = require "engine.payment_attempts"
+local helpers = require "engine.order_helpers"
+local queue = require "usher.queue"
+local waiting_list = require "engine.waiting_list"
+
+local function reserve(tx, req)
+    if not req["until"] then
+        deny { code = "BADARG", message = "a reservation needs a deadline",
+            hint = "add --until, or use book --unpaid for a booking without one" }
+    end
+    helpers.check_deadline(tx, req["until"])
+    local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
+        metadata = helpers.object_text(req.metadata, "metadata") }
+    if req.name or req.email or req.phone then
+        tx:set_contact(order, { name = req.name, email = req.email, phone = req.phone })
+    end
+    return tx:extend(order, req["until"], { rules = false })
+end
+
+-- ---- Calling off an event ----
+
+local STEP_PERCENT = 30 -- A step ends once it has used this much of the transaction's budget.
+local STEP_ORDERS = 200 -- This bounds how long one step delays other requests.
+
+--- Cancels an order's places at one event. All that was paid for them, including fees, is owed as a refund.
+local function cancel_order(tx, order, event)
+    for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
+        if attempt.status == "open" then attempts.close(tx, attempt, "expired") end
+    end
+    local here = {}
+    for _, place in ipairs(order.seats) do
+        if place.event == event then here[#here + 1] = place end
+    end
+    tx:finish(order, "cancelled", #here < #order.seats and here or nil,
+        { refund_fees = true, owed = true, force = true })
+    local end_code_uses = tx:settings().end_code_uses -- The policy's hook does this too, unless it has failed.
+    if end_code_uses and order.status == "cancelled" then end_code_uses(tx, order) end
+end
+
+--- Closes the event and marks it as cancelled, unless that has been done.
+local function mark_cancelled(tx, event)
+    if event.status == "open" or event.attributes.cancelled ~= true then
+        local attributes = event.attributes_text ~= "" and event.attributes_text or nil
+        tx:event_set(event, { open = false, attributes = helpers.merge_text(attributes, '{"cancelled":true}') })
+    end
+end
+
+local function cancel_orders(tx, req)
+    local event = req.event
+    local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
+    mark_cancelled(tx, event)
+    if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then return response end
+    local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = STEP_ORDERS }
+    for _, order in ipairs(orders) do
+        if response.after ~= req.after and tx:used() >= STEP_PERCENT then return response end
+        local cancelled, problem = tx:attempt(cancel_order, tx, order, event)
+        if cancelled then
+            response.cancelled = response.cancelled + 1
+        else
+            table.insert(response.failed,
+                { order = order.id, error = tostring(type(problem) == "table" and problem.message or problem) })
+        end
+        response.after = order.id
+    end
+    if not more then response.done, response.after = true, nil end
+    return response
+end
+
+local EVENT = { "event", "event", help = "the event's ID" }
+
+return {
+    command {
+        name = "reserve", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Order",
+        summary = "Reserve seats until a date, unpaid",
+        example = "reserve 1 ann A1 A2 --until 2027-05-01 --name Ann",
+        description = [[Holds seats until a deadline, which may be later than `hold_max` allows, for example for a
+            customer on the phone. When the customer pays, book the order with `confirm --method`. Otherwise it expires
+            at the deadline like any hold. `extend --until` changes the deadline.]],
+        args = {
+            EVENT,
+            { "customer", "customer", help = "the customer's ID, which you choose" },
+            { "seats", "seat", many = true, help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" },
+        },
+        options = {
+            { "until", "time", meta = "T", help = "when the reservation expires, at most two years ahead; required" },
+            { "name", "string", help = "the customer's name" },
+            { "email", "string", help = "the customer's e-mail address" },
+            { "phone", "string", help = "the customer's phone number" },
+            { "code", "string", many = true, meta = "C", help = "a discount or other code that the policy checks" },
+            { "metadata", "json", help = "a JSON object that is stored with the order and returned unchanged" },
+        },
+        errors = {
+            BADARG = "The deadline is missing, in the past, or too far ahead.",
+            NOTFOUND = "The event or a seat does not exist.",
+            TAKEN = "A seat is not free, or an area is full.",
+            LIMIT = "The request exceeds a limit of the policy.",
+            DENIED = "A rule rejects the request, or the event is closed.",
+            CONFLICT = "Contact details were given while a node runs a version before 0.3.0.",
+        },
+        run = reserve,
+    },
+    command {
+        name = "cancel-orders", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "CancellationStep",
+        summary = "Run one step of cancel-event",
+        example = "cancel-orders 1",
+        description = [[Closes the event and cancels up to 200 of its orders in one transaction. `cancel-event` repeats
+            this command until `done` is true, and describes what happens to the orders.]],
+        args = { EVENT },
+        options = { { "after", "string", meta = "ORDER", help = "the `after` of the previous step's response" } },
+        errors = { NOTFOUND = "The event does not exist." },
+        run = cancel_orders,
+        again = function(_, req)
+            return { event = req.event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
+        end,
+    },
+}

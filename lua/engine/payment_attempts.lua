@@ -1,0 +1,145 @@
+--- Stores payment attempts. An attempt is one try to pay for one or more orders at a payment provider.
+---
+--- While an attempt is open, its orders carry the field `payment_lock`, and the engine rejects changes to their seats,
+--- price and customer (src/policy/rules/do_effect.c). Their holds last at least as long as the lock.
+---
+--- These keys are used. IDs start with the time of creation, so each range is sorted by age.
+---   \1payment:ID                         the attempt
+---   \1payment-order:ORDER:ID             one key for each of its orders
+---   \1payment-open:PROVIDER:ID           exists while it is open
+---   \1payment-ref:PROVIDER:REFERENCE     its ID, for each of its references
+local M = {}
+
+---@class AttemptPart
+---@field order string The order's ID.
+---@field amount integer The order's balance when the attempt started.
+
+---@class Attempt
+---@field payment string The attempt's ID.
+---@field provider string
+---@field status "open"|"failed"|"expired"|"paid"|"returned"|"unmatched"
+---@field parts AttemptPart[]
+---@field amount integer The sum of the parts.
+---@field currency? string
+---@field started_at integer
+---@field expires_at integer
+---@field closed_at? integer
+---@field reference? string The provider's ID of the checkout.
+---@field data? table What the caller stored with `set-payment`.
+---@field received? { amount: integer, currency: string, reference: string }
+---@field reason? string Why the money did not pay for the orders.
+
+local ATTEMPT_PREFIX = "\1payment:"
+local KEEP_MS = 400 * 86400000 -- Card payments can be disputed for about a year.
+local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
+local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+local function order_prefix(order_id) return ("\1payment-order:%s:"):format(order_id) end
+local function open_prefix(provider) return ("\1payment-open:%s:"):format(provider) end
+local function reference_key(provider, reference) return ("\1payment-ref:%s:%s"):format(provider, reference) end
+
+--- Formats the lowest `5 * count` bits of a number as `count` digits.
+local function base32(number, count)
+    local digits = {}
+    for i = count, 1, -1 do
+        digits[i], number = DIGITS:sub((number & 31) + 1, (number & 31) + 1), number >> 5
+    end
+    return table.concat(digits)
+end
+
+--- Returns the attempt with this ID, or nil.
+---@param id string
+---@return Attempt|nil
+function M.find(tx, id) return #id <= 64 and tx:get(ATTEMPT_PREFIX .. id) or nil end
+
+--- Returns the attempt that has this reference at this provider, or nil.
+---@param provider string
+---@param reference string
+---@return Attempt|nil
+function M.find_reference(tx, provider, reference)
+    local id = tx:get(reference_key(provider, reference))
+    return id and M.find(tx, id)
+end
+
+--- Returns up to `limit` attempts after the one with the ID `after`, oldest first.
+---@param filter { order?: string, open_at?: string } An order's ID, or a provider to list its open attempts.
+---@param after? string
+---@param limit? integer
+---@return Attempt[]
+function M.list(tx, filter, after, limit)
+    local prefix = filter.order and order_prefix(filter.order) or filter.open_at and open_prefix(filter.open_at)
+        or ATTEMPT_PREFIX
+    local attempts = {}
+    for _, key in ipairs(tx:keys(prefix, after and prefix .. after, limit)) do
+        attempts[#attempts + 1] = M.find(tx, key:sub(#prefix + 1))
+    end
+    return attempts
+end
+
+--- Writes the attempt and its index keys, or deletes them if `keep` is nil.
+local function write(tx, attempt, keep)
+    local id = attempt.payment
+    tx:set(ATTEMPT_PREFIX .. id, keep and attempt)
+    tx:set(open_prefix(attempt.provider) .. id, keep and attempt.status == "open" or nil)
+    for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
+    for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
+        tx:set(reference_key(attempt.provider, reference), keep and id)
+    end
+end
+
+--- Stores an attempt that has changed.
+---@param attempt Attempt
+function M.save(tx, attempt) write(tx, attempt, true) end
+
+--- Gives a new attempt its ID and stores it. It also deletes up to two attempts that are past their retention, which is
+--- enough to keep up.
+---@param attempt Attempt
+function M.add(tx, attempt)
+    for _, old in ipairs(M.list(tx, {}, nil, 2)) do
+        if old.expires_at + KEEP_MS < tx.now then write(tx, old, nil) end
+    end
+    attempt.payment = "P" .. base32(tx.now, 9) .. base32(tx:random(0, (1 << 60) - 1), 12)
+    M.save(tx, attempt)
+end
+
+--- Locks an order until its last open attempt expires, or unlocks it if it has none. A hold is extended to cover the
+--- lock. When the lock ends early, the hold returns to its earlier expiry time, but lasts long enough for another try.
+---@param order Order
+function M.update_lock(tx, order)
+    local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
+    for _, attempt in ipairs(M.list(tx, { order = order.id })) do
+        if attempt.status == "open" and attempt.expires_at > (locked_until or tx.now) then
+            locked_until = attempt.expires_at
+        end
+    end
+    local is_held = order.status == "held" and order.expires_at > tx.now
+    -- An expiry time that differs from the lock's was not set by it.
+    local own_expiry = is_held and (order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at)
+    local is_due = (is_held or order.status == "booked") and order.balance > 0
+    tx:set_order_field(order, "payment_lock",
+        locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry or nil } or nil)
+    if is_held then
+        local expires_at = math.max(own_expiry, locked_until or math.min(order.expires_at, tx.now + RETRY_MS))
+        if expires_at ~= order.expires_at then tx:extend(order, expires_at, { rules = false }) end
+    end
+end
+
+--- Updates the locks of all orders of an attempt.
+---@param attempt Attempt
+function M.update_locks(tx, attempt)
+    for _, part in ipairs(attempt.parts) do
+        local order = tx:order(part.order)
+        if order then M.update_lock(tx, order) end
+    end
+end
+
+--- Ends an open attempt without a payment.
+---@param attempt Attempt
+---@param status "failed"|"expired"
+function M.close(tx, attempt, status)
+    attempt.status, attempt.closed_at = status, tx.now
+    M.save(tx, attempt)
+    M.update_locks(tx, attempt)
+end
+
+return M

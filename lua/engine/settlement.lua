@@ -1,0 +1,107 @@
+--- Decides what happens to the money that a provider has received for a payment attempt. It either pays for all of the
+--- attempt's orders, or all of it is owed back to the buyer. It is never kept without seats.
+local attempts = require "engine.payment_attempts"
+local deny = require("engine.policy").deny
+
+local M = {}
+
+local function reject(message, ...) deny { code = "CONFLICT", message = message:format(...) } end
+
+--- Books an expired hold again with the codes that it had. If the price has changed since, the buyer still pays the
+--- price that they saw.
+local function book_late(tx, order, payment)
+    local price, codes = order.price, {}
+    for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
+    tx:with_codes(codes)
+    local booked_at_same_price = tx:attempt(function()
+        tx:take { late = order, method = payment.method, reference = payment.reference }
+        assert(order.price == price)
+    end)
+    if not booked_at_same_price then
+        tx:take { late = order, unpaid = true }
+        tx:amend(order, { price = price })
+        tx:pay(order, payment)
+    end
+    tx:with_codes(nil)
+end
+
+--- Pays one order's part of an attempt, and books the order if it is a hold. Rejects it if that is not possible.
+local function pay_part(tx, part, payment)
+    local order = tx:order(part.order) or reject("order %s no longer exists", part.order)
+    local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
+    if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
+    if status == "booked" and order.balance <= 0 then reject("order %s was already paid", order.id) end
+    if status ~= "expired" and order.balance ~= part.amount then
+        reject("the balance of order %s changed from %d to %d", order.id, part.amount, order.balance)
+    end
+    local entries_before = #tx:ledger(order)
+    if status == "expired" then
+        book_late(tx, order, payment)
+    elseif status == "held" then
+        tx:confirm(order, { method = payment.method, reference = payment.reference })
+    else
+        tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
+    end
+    -- A confirmation records whatever balance the hooks leave, which must be the amount that was received.
+    local recorded = 0
+    for i, entry in ipairs(tx:ledger(order)) do
+        if i > entries_before and entry.kind == "payment" and entry.method == payment.method then
+            recorded = recorded + entry.amount
+        end
+    end
+    if recorded ~= part.amount then reject("order %s now costs %d, not %d", order.id, recorded, part.amount) end
+end
+
+local function pay_orders(tx, attempt, payment)
+    if attempt.received.amount ~= attempt.amount then
+        reject("the provider received %d instead of %d", attempt.received.amount, attempt.amount)
+    end
+    for _, part in ipairs(attempt.parts) do pay_part(tx, part, payment) end
+end
+
+--- Records the money in the ledger, and records all of it as a refund that is owed.
+local function owe_refund(tx, attempt, payment)
+    local received, parts = attempt.received.amount, attempt.parts
+    for _, part in ipairs(received == attempt.amount and parts or { { order = parts[1].order, amount = received } }) do
+        local order = tx:order(part.order) or reject("order %s no longer exists", part.order)
+        local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay already owes back anything beyond this.
+        local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
+        if entry.already then reject("this payment is already recorded for order %s", order.id) end
+        if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
+    end
+end
+
+--- Calls `step`, and returns nil if it succeeds. If it is rejected, undoes it and returns the rejection's message.
+--- A bug in a policy or plugin is raised again, so that the caller retries and the buyer keeps the seats.
+local function rejection_of(step, tx, attempt, payment)
+    local succeeded, problem = tx:attempt(step, tx, attempt, payment)
+    tx:with_codes(nil)
+    if succeeded then return nil end
+    if type(problem) ~= "table" or problem.code == "INTERNAL" then error(problem, 0) end
+    return (tostring(problem.message):gsub("SEAT", function() return problem.seat end))
+end
+
+--- Settles an attempt that has no payment yet, and sets its status to "paid", "returned" or "unmatched".
+---@param attempt Attempt
+---@param received { amount: integer, currency: string, reference: string }
+function M.settle(tx, attempt, received)
+    local payment = { method = attempt.provider, reference = received.reference }
+    attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
+    attempts.save(tx, attempt)
+    for _, part in ipairs(attempt.parts) do -- Hooks may change an order while it is confirmed.
+        if tx:order(part.order) then tx:set_order_field(tx:order(part.order), "payment_lock", nil) end
+    end
+    if received.currency ~= attempt.currency then
+        attempt.status = "unmatched"
+        attempt.reason = ("the provider received %s instead of %s"):format(received.currency, attempt.currency)
+    else
+        attempt.reason = rejection_of(pay_orders, tx, attempt, payment)
+        local unrecorded = attempt.reason and rejection_of(owe_refund, tx, attempt, payment)
+        attempt.status = unrecorded and "unmatched" or attempt.reason and "returned" or "paid"
+        attempt.reason = unrecorded or attempt.reason
+    end
+    attempts.save(tx, attempt)
+    attempts.update_locks(tx, attempt)
+end
+
+return M

@@ -1,0 +1,62 @@
+--- The response types for payment attempts and for calling off an event.
+local declare = require "node.api.declare"
+local section, alias, object = declare.section, declare.alias, declare.object
+
+section "Payments"
+
+alias("PaymentStatus", "'open'|'failed'|'expired'|'paid'|'returned'|'unmatched'",
+    "The status of a payment attempt. The last three are the outcomes of `settle`.")
+
+object("PaymentAttempt", "One try to pay for orders at a payment provider.", {
+    { "payment", "string", "The attempt's ID." },
+    { "provider", "string", "The provider's name." },
+    { "status", "PaymentStatus", "The attempt's status." },
+    { "parts", "PaymentPart[]", "The orders that it pays for." },
+    { "amount", "money", "The amount to collect, which is the sum of the parts." },
+    { "currency", "string", "The ISO 4217 code." },
+    { "started_at", "time", "When the attempt started." },
+    { "expires_at", "time", "When its orders are unlocked, if it is still open then." },
+    { "closed_at?", "time", "When it was settled, failed or expired." },
+    { "reference?", "string", "The provider's ID of the checkout." },
+    { "data?", "table<string, any>", "The fields that `set-payment` stored." },
+    { "received?", "ReceivedPayment", "What `settle` reported." },
+    { "reason?", "string", "Why the status is `returned` or `unmatched`, as text for staff." },
+    { "already?", "boolean", "True if the request changed nothing." },
+    declare.INDEX,
+})
+
+object("PaymentPart", "One order of a payment attempt.", {
+    { "order", "string", "The order's ID." },
+    { "amount", "money", "Its balance when the attempt started." },
+})
+
+object("ReceivedPayment", "The money that a provider received.", {
+    { "amount", "money", "The amount." },
+    { "currency", "string", "The ISO 4217 code." },
+    { "reference", "string", "The provider's ID of the payment, which the ledger records." },
+})
+
+alias("PaymentAttempts", "(PaymentAttempt|More)[]", "A list of payment attempts.")
+
+object("FailedCancellation", "An order that could not be cancelled, for example because a `refund` hook failed.", {
+    { "order", "string", "The order's ID." },
+    { "error", "string", "The error message." },
+})
+
+object("EventCancelled", "The result of `cancel-event`.", {
+    declare.EVENT,
+    { "cancelled", "integer", "The number of orders that this run cancelled." },
+    { "failed_count", "integer", "The number of orders that could not be cancelled." },
+    { "failed", "FailedCancellation[]", "The first 20 of those orders." },
+})
+
+object("CancellationStep", "The result of `cancel-orders`.", {
+    declare.EVENT,
+    { "cancelled", "integer", "The number of orders that this step cancelled." },
+    { "failed", "FailedCancellation[]", "The orders that it could not cancel." },
+    { "done", "boolean", "Whether this was the last step." },
+    { "after?", "string", "The `--after` of the next step." },
+    declare.INDEX,
+})
+
+return true
