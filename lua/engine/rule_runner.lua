@@ -148,15 +148,14 @@ local function any_at(places, event)
     return false
 end
 
--- Returns whether two lists have the same places and ticket types. A place with `data` counts as changed, because
--- orders do not store that field.
+-- Returns whether two lists have the same places, ticket types and data.
 local function same_places(before, after)
     if #before ~= #after then return false end
     for i, place in ipairs(after) do
         local was = before[i]
-        if place.label ~= was.label or place.type ~= was.type or place.count ~= was.count or place.data then
-            return false
-        end
+        if place.label ~= was.label or place.type ~= was.type or place.count ~= was.count then return false end
+        local data = place.data
+        if data ~= nil and (was.data == nil or json.encode(data) ~= json.encode(was.data)) then return false end
     end
     return true
 end

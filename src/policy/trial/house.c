@@ -255,6 +255,13 @@ static void set_feature_level(struct store_box *b, lua_Integer level)
     end_entry(b);
 }
 
+/* store:raise_level(level) raises the feature level, as at the end of a rolling upgrade. */
+static int store_raise_level(lua_State *L)
+{
+    set_feature_level(luaL_checkudata(L, 1, STORE_NAME), luaL_checkinteger(L, 2));
+    return 0;
+}
+
 /* store([level]) returns an empty store. By default, all features are enabled. */
 static int core_store(lua_State *L)
 {
@@ -567,12 +574,19 @@ static int store_plan(lua_State *L)
     return 1;
 }
 
-static const luaL_Reg store_methods[] = {
-    { "run", store_run },       { "expire", store_expire }, { "record", store_record_policy },
-    { "emits", store_emits },   { "value", store_value },   { "check", store_check_all },
-    { "status", store_status }, { "owner", store_owner },   { "area", store_area_use },
-    { "plan", store_plan },     { "__gc", store_gc },       { NULL, NULL }
-};
+static const luaL_Reg store_methods[] = { { "run", store_run },
+                                          { "expire", store_expire },
+                                          { "record", store_record_policy },
+                                          { "emits", store_emits },
+                                          { "value", store_value },
+                                          { "check", store_check_all },
+                                          { "status", store_status },
+                                          { "owner", store_owner },
+                                          { "area", store_area_use },
+                                          { "plan", store_plan },
+                                          { "raise_level", store_raise_level },
+                                          { "__gc", store_gc },
+                                          { NULL, NULL } };
 
 /* ---- The library ----------------------------------------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "policy/objects/object.h"
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -102,7 +103,7 @@ static int tx_event_set(lua_State *L)
 static int tx_event_remove(lua_State *L)
 {
     object_check_tx(L);
-    struct effect f = { .kind = EFFECT_EVENT_REMOVE };
+    struct effect f = { .kind = EFFECT_EVENT_REMOVE, .typed = fields_are_typed(L) };
     vm_push_span(L, vm_check_event(L, 2)->id);
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
