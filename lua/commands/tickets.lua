@@ -30,8 +30,9 @@ local function find_ticket(tx, req)
     local order, position = scans().find(tx, req.code)
     if not position then return { order = order.id, status = order.status } end
     local place = scans().places(order)[position]
-    return { order = order.id, status = order.status, event = place.event and place.event.id, seat = place.label,
-        type = place.type }
+    -- The holder of one ticket must not learn the order's ID, which shows the whole order.
+    return { order = not tx.user.guest and order.id or nil, status = order.status,
+        event = place.event and place.event.id, seat = place.label, type = place.type }
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
@@ -61,6 +62,7 @@ return {
         example = "ticket HF9F9-ZR5BX-Z3PSX-4VPZA",
         description = [[Looks up a code as `scan` does, without admitting anyone.]],
         args = { { "code", "string", help = "the ticket's code" } },
+        guest = { args = { "code" }, access = "operator" },
         errors = {
             NOTFOUND = "No ticket has this code.",
             DENIED = "The code is void, or it is the ID of an order that has ticket codes.",

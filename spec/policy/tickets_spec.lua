@@ -62,6 +62,14 @@ describe("ticket codes", function()
         h:refuses("tickets " .. id .. " --customer ann", { code = "NOPERM" })
     end)
 
+    it("show their holder only the seat, and not the order", function()
+        local h = house()
+        local code = codes(h, h:grants("book 1 ann A1").order).A1
+        h:as { guest = "bob" }
+        local found = h:grants("ticket " .. code, { seat = "A1" })
+        assert.is_nil(found.order)
+    end)
+
     it("stay valid through a partial cancellation, and the cancelled seat's code is void", function()
         local h = house()
         h:play "o = book 1 ann A1 A2 A3"

@@ -122,11 +122,6 @@ const char *registry_nearest(const struct registry *r, struct span name);
 /* These two list the visible commands, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
-/* These two find secret values, such as that of `--code X`. The first returns whether the argument
- * after `word` is a secret. For `--code=X`, the second returns how many bytes may be shown, or 0 if
- * `word` holds no secret. */
-bool command_hides_next(struct span word);
-size_t command_hides_after(struct span word);
 /* Returns whether `word` is `--request` or `--request=ID`. The caller must stop at `--`. */
 bool command_names_request(struct span word);
 /* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...". */

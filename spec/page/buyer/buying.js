@@ -51,7 +51,7 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     await page.getByRole("button", { name: "Book now and pay €76.50 at the door" }).click();
     assert.equal(await page.getByRole("textbox", { name: "Name" }).getAttribute("aria-invalid"), "true");
     await checkOut(page, "Ann Lovell");
-    const code = page.getByRole("img", { name: /^QR code/ });
+    const code = page.getByRole("img", { name: "QR code for E9" });
     assert.ok(await code.evaluate((/** @type {HTMLImageElement} */ image) => image.decode().then(() => image.naturalWidth > 0)));
     console.log(`mouse: ${clicks()} clicks from the list of events to the ticket`);
 
@@ -59,6 +59,12 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     const phone = await buyer({ phone: true, node: 1 });
     await open(phone, new URL(link).pathname);
     assert.equal(await phone.getByText("Ann Lovell").count(), 0, "the buyer's name is visible without the guest key");
+    assert.equal(await phone.getByRole("img", { name: /^QR code/ }).count(), 0, "the tickets are visible without the guest key");
+    const codes = await page.locator(".order-id").allTextContents();
+    assert.equal(new Set(codes).size, 2, "each seat has its own code");
+    if (process.env.SCREENSHOT) await page.screenshot({ path: process.env.SCREENSHOT, fullPage: true });
+    await open(phone, `/t/${codes[1]}`); // The link in a QR code shows only that ticket.
+    await phone.getByRole("img", { name: "QR code for E9" }).waitFor();
     await phone.goto("/"); // Changing only the URL's fragment would not reload the page.
     await open(phone, new URL(link).pathname + new URL(link).hash);
     await phone.getByText("Ann Lovell").waitFor();

@@ -81,7 +81,7 @@ exports.survives = async ({ buyer, open, command, urls }) => {
 
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann Lovell");
-    await page.getByRole("img", { name: /^QR code/ }).evaluate((image) => image.decode());
+    await page.getByRole("img", { name: /^QR code/ }).first().evaluate((image) => image.decode());
     assert.ok((await page.getByRole("textbox", { name: "Your private link" }).inputValue()).startsWith(`${page.url()}#`));
     assert.deepEqual((await page.context().cookies()).map((cookie) => cookie.path), [new URL(SHOP).pathname]);
     await checkLinks();

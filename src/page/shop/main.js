@@ -1,5 +1,5 @@
-/* The entry point of the shop, which serves /, /events/ID and /orders/ID. Each of them is a full page load, so the Back button,
- * reloading and shared links work as usual. */
+/* The entry point of the shop, which serves /, /events/ID, /orders/ID and /t/CODE. Each of them is a full page load, so the
+ * Back button, reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { translate, loadTranslations } from "../shared/text.js";
@@ -9,17 +9,19 @@ import { showEvent } from "./event/event.js";
 import { frame } from "./frame.js";
 import { showList } from "./list.js";
 import { showOrder } from "./order/order.js";
+import { showOneTicket } from "./order/ticket.js";
 import { setZone } from "./what.js";
 
 /** The response of /shop/settings.
  * @typedef {{ name: string|null, logo?: string|null, imprint?: string|null, checkout?: string|null, languages?: string[],
- *   time_zone?: string|null, nodes?: string[] }} Settings */
+ *   time_zone?: string|null, nodes?: string[], ticket_codes?: boolean }} Settings */
 
 /** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
     const [, section, id] = nodePath().split("/").map(decodeURIComponent);
     if (section === "events" && id) await showEvent(main, settings, id);
     else if (section === "orders" && id) await showOrder(main, settings, id);
+    else if (section === "t" && id) await showOneTicket(main, id);
     else await showList(main, settings);
 }
 

@@ -23,7 +23,7 @@ object("Ticket", "A ticket for one person.", {
 })
 
 object("FoundTicket", "The ticket that a code identifies. For an order's ID, it has only `order` and `status`.", {
-    { "order", "string", "The ID of the order that has the ticket." },
+    { "order?", "string", "The ID of the order that has the ticket. A guest does not get it for a ticket's code." },
     { "status", "OrderStatus", "The order's status. Only the tickets of a booked order are valid." },
     { "event?", "string", "The event's ID." },
     { "seat?", "string", "The label of the seat or area." },

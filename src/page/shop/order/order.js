@@ -4,14 +4,13 @@ import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
-import { browserStore } from "../../shared/storage.js";
 import { createForm, fetchForms } from "../forms.js";
 import { rememberOrder, adoptGuestKey } from "./own_link.js";
 import { titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
 import { PAY_QUERY, paymentUrl, showCheckout } from "./checkout.js";
 import { fetchQuestions } from "./questions.js";
-import { showTicket } from "./ticket.js";
+import { redirectToDoor, showTicket } from "./ticket.js";
 
 /** Returns the forms of the guest commands for the buyer's order. A command may change the order, so each success reloads it.
  * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
@@ -31,9 +30,7 @@ async function orderForms(settings, order, reload) {
 
 /** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showOrder(main, settings, id) {
-    const checkInSession = JSON.parse(browserStore.getItem("usher-door") ?? "null");
-    // On a staff phone in check-in mode, opening a ticket's link checks the ticket in.
-    if (checkInSession?.until > Date.now()) return location.replace(publicPath(`/staff/door/${encodeURIComponent(id)}`));
+    if (redirectToDoor(id)) return;
     const paying = location.search === PAY_QUERY && location.hash !== "";
     await adoptGuestKey();
     const show = async (message = "") => {
@@ -43,7 +40,7 @@ export async function showOrder(main, settings, id) {
             .catch(() => ({ event: order.seats[0]?.event, attributes: {}, counts: {} }));
         if (order.mine) await rememberOrder(order.order);
         document.title = [translate("order"), titleOf(event), settings.name].filter(Boolean).join(" · ");
-        if (order.status === "booked") await showTicket(main, order, event, await orderForms(settings, order, show));
+        if (order.status === "booked") await showTicket(main, settings, order, event, await orderForms(settings, order, show));
         else if (paying && isHeld(order) && settings.checkout) location.replace(paymentUrl(settings.checkout, order));
         else if (isHeld(order) && order.mine) {
             const [questions, forms] = await Promise.all([fetchQuestions(order), orderForms(settings, order, show)]);

@@ -1,8 +1,10 @@
-/* The ticket that the buyer shows at the door, on paper or on a phone. Its QR code identifies the order but does not contain the
- * guest key, so a photo of the ticket cannot be used to change the order. */
+/* The tickets that a buyer shows at the door, on paper or on a phone. A QR code does not contain the guest key, so a photo of a
+ * ticket cannot be used to change the order. */
+import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
-import { publicPath } from "../../shared/paths.js";
+import { publicPath, ticketImage } from "../../shared/paths.js";
+import { browserStore } from "../../shared/storage.js";
 import { receipt } from "../receipt.js";
 import { timeOf, titleOf } from "../what.js";
 import { privateLink } from "./own_link.js";
@@ -30,15 +32,70 @@ function linkBox() {
         h("div", { class: "copy" }, field, copy));
 }
 
-/** @param {HTMLElement} main @param {import("../what.js").Order} order @param {import("../what.js").ShopEvent} event
+/** On a staff phone in check-in mode, opens the door view for a ticket's code or an order's ID. Returns whether it did.
+ * @param {string} scanned */
+export function redirectToDoor(scanned) {
+    const atDoor = JSON.parse(browserStore.getItem("usher-door") ?? "null")?.until > Date.now();
+    if (atDoor) location.replace(publicPath(`/staff/door/${encodeURIComponent(scanned)}`));
+    return atDoor;
+}
+
+/** Returns the ticket that a code identifies, or null if the door would reject the code as void. @param {string} code */
+function findTicket(code) {
+    return request("GET", `/shop/usher:ticket?code=${encodeURIComponent(code)}`).catch((error) => {
+        if (error instanceof Problem && error.code === "DENIED") return null;
+        throw error;
+    });
+}
+
+/** Returns the QR code of one ticket, with its seat and its code as text.
+ * @param {{ code: string, seat: string, type?: string }} ticket */
+function ticketCode(ticket) {
+    return h("div", { class: "ticket-code" },
+        h("strong", null, ticket.seat + (ticket.type ? ` (${ticket.type})` : "")),
+        h("img", { class: "code", src: ticketImage(ticket.code), width: 200, height: 200,
+            alt: translate("ticket-alt", { seat: ticket.seat }) }),
+        h("p", { class: "order-id" }, ticket.code));
+}
+
+/** Returns the QR codes that admit the people of an order. Only the buyer gets each ticket's code. The order's ID admits the
+ * whole party if the order is from before there were such codes.
+ * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order */
+async function codesOf(settings, order) {
+    const id = encodeURIComponent(order.order);
+    if (settings.ticket_codes && order.mine) {
+        return (await request("GET", `/shop/usher:tickets?order=${id}`)).tickets.map(ticketCode);
+    }
+    if (settings.ticket_codes && !await findTicket(order.order)) {
+        return [h("div", { class: "ticket-code" }, h("p", { class: "soft" }, translate("tickets-private")))];
+    }
+    return [h("div", { class: "ticket-code" }, h("img", { class: "code", src: publicPath(`/shop/orders/${id}/ticket.svg`),
+        width: 200, height: 200, alt: translate("code-alt", { order: order.order }) }))];
+}
+
+/** Shows the one ticket that the link in a QR code leads to. @param {HTMLElement} main @param {string} code */
+export async function showOneTicket(main, code) {
+    if (redirectToDoor(code)) return;
+    const ticket = await findTicket(code);
+    if (ticket?.status !== "booked" || !ticket.seat) {
+        fill(main, h("section", { class: "middle stack" }, h("h1", null, translate("ticket-void"))));
+        return;
+    }
+    const event = await request("GET", `/shop/events/${encodeURIComponent(ticket.event)}`);
+    fill(main, h("div", { class: "ticket-view stack" }, h("article", { class: "ticket" },
+        h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)), h("p", null, timeOf(event))),
+        ticketCode({ ...ticket, code }))));
+}
+
+/** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
+ * @param {import("../what.js").ShopEvent} event
  * @param {HTMLElement[]} forms The forms of the venue's guest commands for this order. */
-export async function showTicket(main, order, event, forms) {
+export async function showTicket(main, settings, order, event, forms) {
     const holder = order.metadata?.name;
-    const code = h("img", { class: "code", src: publicPath(`/shop/orders/${encodeURIComponent(order.order)}/ticket.svg`),
-        width: 200, height: 200, alt: translate("code-alt", { order: order.order }) });
+    const codes = await codesOf(settings, order);
     fill(main, h("div", { class: "ticket-view stack" },
         order.mine && h("p", { class: "done" }, translate("done")),
-        h("article", { class: "ticket" },
+        h("article", { class: codes.length > 1 ? "ticket several" : "ticket" },
             h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)),
                 h("dl", null,
                     h("div", { class: "wide" }, h("dt", null, translate("when")), h("dd", null, timeOf(event) || "–")),
@@ -46,8 +103,9 @@ export async function showTicket(main, order, event, forms) {
                         h("dd", null, event.attributes.place)),
                     h("div", { class: "wide" }, h("dt", null, translate("seats")),
                         h("dd", { class: "ticket-seats" }, seatsOf(order))),
-                    holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)))),
-            h("div", { class: "ticket-code" }, code, h("p", { class: "order-id" }, order.order))),
+                    holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)),
+                    h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)))),
+            codes),
         order.mine && h("div", { class: "line no-print" }, h("button", { type: "button", class: "primary",
             onclick: () => print() }, translate("print")),
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))),
