@@ -73,10 +73,9 @@ local webhook_secret = {
     end,
 }
 
-local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event",
-    "admitted" }
--- A receiver gets messages about money only if it asks for them.
-local ALL_WEBHOOK_EVENTS = table.move({ "payment", "refund_owed", "refund" }, 1, 3, #WEBHOOK_EVENTS + 1,
+local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
+-- A receiver gets messages about money and check-ins only if it asks for them.
+local ALL_WEBHOOK_EVENTS = table.move({ "admitted", "payment", "refund_owed", "refund" }, 1, 4, #WEBHOOK_EVENTS + 1,
     { table.unpack(WEBHOOK_EVENTS) })
 
 local shop = types.with_short_form("boolean or table", types.record {
@@ -174,8 +173,8 @@ local webhook = types.record {
         help = "The signing secret: `whsec_` followed by 24 to 64 bytes in base64. With a list, each message is "
             .. "signed with every secret, so that you can rotate them." },
     { "events", types.list(types.choice("webhook event", ALL_WEBHOOK_EVENTS), { nonempty = true }),
-        default = WEBHOOK_EVENTS, default_text = "all except payments and refunds", show_default = true,
-        help = "The events to deliver." },
+        default = WEBHOOK_EVENTS, default_text = "all except check-ins, payments and refunds",
+        show_default = true, help = "The events to deliver." },
 }
 
 local secret_values = types.map(types.string, function(name) return name:find "^[%w_]+$" end,

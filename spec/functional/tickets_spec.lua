@@ -10,8 +10,8 @@ describe("ticket codes on a cluster", function()
     setup(function()
         local port = cluster.free_port(3)
         web, receiver = curl.new(port), shops.start()
-        c = cluster.new {
-            profile = ('web = { listen = "localhost:%d" }, %s'):format(port, shops.profile(receiver.port)) }
+        c = cluster.new { profile = ('web = { listen = "localhost:%d" }, %s'):format(port,
+            shops.profile(receiver.port, 'events = { "booked", "changed", "payment", "admitted" }')) }
         c:must(1, "add-event", "1", "A 1-20")
         process.wait_for("the cluster has feature level 3", 20, function()
             return c:must(1, "status").feature_level >= 3
