@@ -28,6 +28,7 @@ nav:
       - Write policies:
           - guides/write-policy.md
           - guides/prices.md
+          - guides/payments.md
           - guides/codes.md
           - guides/best-seats.md
           - guides/waiting-list.md
