@@ -179,7 +179,8 @@ static bool is_direct(struct vm_pair *t, const char *line)
 {
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
-    return p->policy->sb.spent <= 2 * POLICY_INSTRUCTIONS_PER_EFFECT + 1;
+    uint64_t effects = strncmp(line, "book", 4) == 0 ? 2 : 1; /* A booking has a ledger entry. */
+    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + 1;
 }
 
 static void compare_under(const char *policy)

@@ -175,6 +175,4 @@ object("AdmittedSeat", "The check-in status of a seat, or of places in an area."
 
 alias("Admissions", "(Admission|More)[]", "A list of check-ins.")
 
-require "node.api.types.payments"
-
 return true
