@@ -6,6 +6,7 @@
 require "node.api.types.common"
 require "node.api.types.orders"
 require "node.api.types.tickets"
+require "node.api.types.payment_attempts"
 require "node.api.types.codes"
 require "node.api.types.reports"
 require "node.api.types.payments"
