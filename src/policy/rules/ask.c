@@ -34,24 +34,24 @@ static void push_events(lua_State *L, const struct ask *ask)
     }
 }
 
-/* Sets `event` and `size` (the number of people) in the table on top, or `events` if the request
- * spans several events. */
+/* Sets `size` (the number of places) and `event` in the table on top. A request that spans several
+ * events gets `events` instead of `event`. */
 static void set_events(lua_State *L, const struct ask *ask)
 {
     lua_Integer size = ask->size;
+    for (uint32_t i = 0; i < ask->seats->count; i++) {
+        size += ask->seats->place[i].count;
+    }
+    lua_pushinteger(L, size);
+    lua_setfield(L, -2, "size");
     if (ask->wait_event == NULL && !at_one_event(ask->seats)) {
         push_events(L, ask);
         lua_setfield(L, -2, "events");
         return;
     }
-    for (uint32_t i = 0; i < ask->seats->count; i++) {
-        size += ask->seats->place[i].count;
-    }
     object_push_event(L, ask->wait_event != NULL ? ask->wait_event
                                                  : vm_event(L, ask->seats->place[0].event));
     lua_setfield(L, -2, "event");
-    lua_pushinteger(L, size);
-    lua_setfield(L, -2, "size");
 }
 
 static void set_places(lua_State *L, const struct places *p, const char *name)
