@@ -261,6 +261,7 @@ function M.inspect(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, one in ipairs(list) do M.native.check_command(copy(one, function(f) return f end), kind, true) end
     end
+    require("engine.plugin_sharing").check(definition, files["plugin.lua"], M.native)
     return json.decode(json.encode(plugin.manifest(definition))), definition
 end
 

@@ -24,6 +24,7 @@ local ARGUMENT_TYPES = { int = "integer", money = "integer", bool = "boolean", j
 local WIDER_TYPES = {
     ["add-event chart"] = "string|table<string, any>[]|table<string, any>",
     ["deploy-policy source"] = "string|table<string, string>",
+    ["install-plugin source"] = "string|table<string, any>",
     ["set value"] = "any",
 }
 

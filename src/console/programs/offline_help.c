@@ -74,6 +74,7 @@ static char *usage_text(void)
     if (out != NULL) {
         usage_print(out);
         policy_usage(out);
+        plugin_usage(out);
         (void)fclose(out);
     }
     return text;

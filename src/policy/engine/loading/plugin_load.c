@@ -119,6 +119,31 @@ static int native_new_require(lua_State *L)
     return 1;
 }
 
+/* describe(f) returns the file of a function, its first and last line, and the list of its upvalues
+ * as {name=, id=, value=}. Functions that share a variable have the same `id` for it. */
+static int native_describe(lua_State *L)
+{
+    lua_Debug about;
+    luaL_checktype(L, 1, LUA_TFUNCTION);
+    lua_pushvalue(L, 1);
+    (void)lua_getinfo(L, ">Su", &about);
+    lua_pushstring(L, about.short_src);
+    lua_pushinteger(L, about.linedefined);
+    lua_pushinteger(L, about.lastlinedefined);
+    lua_newtable(L);
+    for (int i = 1; i <= about.nups; i++) {
+        lua_createtable(L, 0, 3);
+        const char *name = lua_getupvalue(L, 1, i);
+        lua_setfield(L, -2, "value");
+        lua_pushstring(L, name);
+        lua_setfield(L, -2, "name");
+        lua_pushinteger(L, (lua_Integer)(uintptr_t)lua_upvalueid(L, 1, i));
+        lua_setfield(L, -2, "id");
+        lua_rawseti(L, -2, i);
+    }
+    return 4;
+}
+
 /* Returns whether a plugin may not define a command with this name. It could not hide a built-in
  * command that is older than plugins, and must not hide those that manage policies and plugins. */
 static bool is_reserved_command(const struct registry *registry, const char *name)
@@ -164,6 +189,7 @@ void plugins_open(lua_State *L)
         { "method", native_method },
         { "new_require", native_new_require },
         { "check_command", native_check_command },
+        { "describe", native_describe },
         { "where", builtins_where },
         { NULL, NULL },
     };

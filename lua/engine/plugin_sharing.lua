@@ -1,0 +1,94 @@
+--- Finds variables through which a plugin tries to pass values between the policy VM and the script VM. Each VM loads
+--- plugin.lua separately, so such a variable exists twice, and a change in one VM is never seen in the other.
+---
+--- It reports a local variable of plugin.lua that functions of both VMs use, if one of those functions assigns to it or
+--- to its fields. Constants, helper functions and modules are fine.
+local M = {}
+
+local MAIN = "plugin.lua"
+
+--- Returns the upvalues that the functions in `roots` can reach, by their ID. Each is { name =, users = }, and `users`
+--- lists the first and last line of each function that refers to it.
+local function reachable_variables(describe, roots)
+    local variables, seen, queue = {}, {}, { roots }
+    local function visit(value)
+        if (type(value) == "table" or type(value) == "function") and not seen[value] then
+            seen[value], queue[#queue + 1] = true, value
+        end
+    end
+    for _, value in ipairs(queue) do
+        if type(value) == "table" then
+            for _, member in next, value do
+                if #queue < 10000 then visit(member) end -- A larger table holds data, not code.
+            end
+        else
+            local file, first, last, upvalues = describe(value)
+            for _, one in ipairs(file == MAIN and upvalues or {}) do
+                variables[one.id] = variables[one.id] or { name = one.name, users = {} }
+                table.insert(variables[one.id].users, { first, last })
+                if one.name ~= "_ENV" then visit(one.value) end
+            end
+        end
+    end
+    return variables
+end
+
+local function is_inside(users, line)
+    for _, range in ipairs(users) do
+        if line >= range[1] and line <= range[2] then return true end
+    end
+    return false
+end
+
+--- Returns the first line that assigns to a top-level variable, or nil. The compiler finds it, because it rejects an
+--- assignment to a constant. A pattern could not tell an assignment from a field in a table constructor.
+local function assigning_line(compile, lines, name)
+    local changed = {}
+    for i, line in ipairs(lines) do
+        local names, rest = line:match "^(local%s[%w_,%s]*)(.*)$"
+        changed[i] = names and not names:find "^local%s+function" and not rest:find "^<"
+            and names:gsub("%f[%w_]" .. name .. "%f[^%w_]", "%0 <const>") .. rest or line
+    end
+    local ok, message = pcall(compile, table.concat(changed, "\n"), MAIN, {})
+    return not ok and math.tointeger(message:match("^[^:]*:(%d+):.*'" .. name .. "'") or "") or nil
+end
+
+--- Returns whether a line of code changes a field of the table `name`.
+local function changes_field(line, name)
+    local code = " " .. line:gsub('"[^"]*"', '""'):gsub("%-%-.*", ""):gsub("%b[]", ".x")
+    return code:find("[^%w_.]" .. name .. "%.[%w_.]+%s*=[^=]") or code:find("table%.insert%(%s*" .. name .. "[,.]")
+        or code:find("table%.remove%(%s*" .. name .. "[,.)]")
+end
+
+local function changing_line(compile, lines, name, users)
+    local line = assigning_line(compile, lines, name)
+    if line and is_inside(users, line) then return line end
+    for i, text in ipairs(lines) do
+        if text:find(name, 1, true) and is_inside(users, i) and changes_field(text, name) then return i end
+    end
+end
+
+--- Raises an error if the plugin shares a changing variable between the two VMs.
+---@param definition table The result of engine.plugin's `load`, without a name.
+---@param source string The text of plugin.lua.
+---@param native table The functions of src/policy/engine/loading/plugin_load.c.
+function M.check(definition, source, native)
+    local d, lines, found = definition, {}, nil
+    local inside = reachable_variables(native.describe, { d.hooks, d.rules, d.commands })
+    local outside = reachable_variables(native.describe, { d.jobs, d.timers, d.routes, d.node_commands })
+    for line in (source .. "\n"):gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
+    for id, variable in next, inside do
+        if outside[id] and variable.name ~= "_ENV" then
+            local users = table.move(outside[id].users, 1, #outside[id].users, #variable.users + 1, variable.users)
+            local line = changing_line(native.chunks.compile, lines, variable.name, users)
+            if line and (not found or line < found.line) then found = { line = line, name = variable.name } end
+        end
+    end
+    if found then
+        error(("%s:%d: '%s' is changed here, but hooks, rules and transaction commands run in another VM than jobs, "
+            .. "timers and routes, and the two share no variables; pass values with tx:enqueue or tx:set"):format(MAIN,
+            found.line, found.name), 0)
+    end
+end
+
+return M
