@@ -1,0 +1,76 @@
+-- Tests that unchanged pure-Lua libraries from Debian's packages load from a bundle: in a policy, and in both VMs of a
+-- plugin.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+
+local LIBRARIES = "5.4/dkjson.lua 5.4/pl 5.3/inspect.lua 5.4/argparse.lua 5.4/say 5.4/mediator.lua"
+
+local USES = [[
+local dkjson, inspect, argparse = require "dkjson", require "inspect", require "argparse"
+local say, Mediator = require "say", require "mediator"
+local List, class, stringx, tablex = require "pl.List", require "pl.class", require "pl.stringx", require "pl.tablex"
+local Set, OrderedMap, pretty = require "pl.Set", require "pl.OrderedMap", require "pl.pretty"
+local unpack = unpack or table.unpack
+return function()
+    local Seat = class()
+    function Seat:_init(label) self.label = label end
+    local parser, mediator, heard = argparse "x", Mediator(), nil
+    parser:option "--row"
+    mediator:subscribe({ "sold" }, function(label) heard = label end)
+    mediator:publish({ "sold" }, "A3")
+    say:set("hello", "Hello, %s")
+    return {
+        dkjson = dkjson.encode(dkjson.decode '{"a":[1,2.5,"\\u00e9"]}'),
+        penlight = List { 3, 1, 2 }:sort():join "," .. stringx.title " row a" .. Seat("A1").label
+            .. tostring(tablex.deepcompare({ { 1 } }, { { 1 } })) .. #(Set { 1, 2 } * Set { 2 })
+            .. tostring(OrderedMap { { b = 1 }, { a = 2 } }) .. pretty.write({ 1 }, ""),
+        inspect = inspect { 1, "b" },
+        argparse = parser:parse { "--row", "B" }.row,
+        say = say("hello", { "Ann" }),
+        mediator = heard,
+        globals = _G.select("#", unpack { 1, 2 }) == 2 and _G.nothing == nil,
+        clock = not pcall(os.time),
+    }
+end
+]]
+
+local EXPECTED = { dkjson = '{"a":[1,2.5,"é"]}', penlight = "1,2,3 Row AA1true1{b=1,a=2}{1}", inspect = '{ 1, "b" }',
+    argparse = "B", say = "Hello, Ann", mediator = "A3", globals = true, clock = true }
+
+describe("pure-Lua libraries", function()
+    local c
+    setup(function() c = cluster.new { n = 1 } end)
+    teardown(function() c:close() end)
+
+    local function folder(main, text)
+        local dir = c.dir .. "/" .. main
+        assert(os.execute(("mkdir '%s' && cp -rL %s '%s'"):format(dir, LIBRARIES:gsub("%S+", "/usr/share/lua/%0"),
+            dir)))
+        files.write(dir .. "/uses.lua", USES)
+        files.write(dir .. "/" .. main .. ".lua", text)
+        return dir
+    end
+
+    local function assert_works(name)
+        local response = process.wait_for("the command works", 10, function() return c:json(1, name) end)
+        response.index = nil
+        assert.same(EXPECTED, response)
+    end
+
+    it("work in a policy", function()
+        local status, _, err = c:run("policy", "deploy", folder("policy", [[return policy { commands = {
+            command { name = "in-policy", summary = "Use them", run = require "uses" } } }]]), "--no-test")
+        assert.equal(0, status, err)
+        assert_works "in-policy"
+    end)
+
+    it("work in a plugin's transaction commands and node commands", function()
+        local status, _, err = c:run("plugin", "install", folder("plugin", [[return plugin { name = "p", commands = {
+            command { name = "inside", summary = "Use them", run = require "uses" },
+            command { name = "outside", kind = "node", summary = "Use them", run = require "uses" } } }]]), "--yes")
+        assert.equal(0, status, err)
+        assert_works "inside"
+        assert_works "outside"
+    end)
+end)
