@@ -62,9 +62,10 @@ local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
 local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",
-    "lua/engine/dates.lua" }
+    "lua/engine/dates.lua", "lua/engine/plugin_settings.lua" }
 local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json" },
+    { "Plugins", "PluginSpec PluginNeeds PluginSetting" },
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions BestOptions BestFailure JudgeOptions NearOptions PolicyRecord" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
@@ -126,6 +127,9 @@ local function add_tests(page)
     page:add(TESTS_INTRODUCTION)
     add_items(page, annotations.read "lua/usher/test/house.lua", function(name)
         return name == "M.new" and "test.house" or name:find "^House:" and "h" .. name:sub(2)
+    end)
+    add_items(page, annotations.read "lua/usher/test/plugins.lua", function(name)
+        return name ~= "House" and name:find "^House:" and "h" .. name:sub(2)
     end)
     add_items(page, annotations.read "lua/usher/test/property.lua", function(name)
         return name == "M.run" and "test.property"

@@ -24,6 +24,10 @@ local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NA
 local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES)
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
 local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
+local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
+    .. " sha256 index", "index")
+local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
+    .. " jobs revisions files index", "revisions")
 local LOG = layout "index term time user what kind request effects"
 
 --- The layouts of each command. The first one that matches applies, and the first of all applies to an empty list.
@@ -50,6 +54,8 @@ local LAYOUTS = {
         .. " current_rules first_held_at index judged policy") },
     key = { layout("name access created", "created"), layout("name access index key", "access") },
     policies = { layout "version name active author bytes files restored sha256 time index" },
+    plugins = { layout "name version enabled revision author time summary sha256" },
+    plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },
     policy = { POLICY_VERSION, layout "right already" },
     status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
         .. " snapshot term uptime_ms version waiting draining orders_to_migrate") },
@@ -69,6 +75,7 @@ for names, shared in pairs {
     ["add-event set-event open-event close-event"] = EVENT,
     ["block unblock"] = layout "event status seats index reason",
     ["get set"] = layout("index key value", "key"),
+    ["install-plugin change-plugin"] = PLUGIN_CHANGE,
     ["deploy-policy rollback-policy"] = POLICY_VERSION,
 } do
     for name in names:gmatch "%S+" do LAYOUTS[name] = { shared } end

@@ -54,11 +54,13 @@ local function module_environment(globals, lock, loaded)
     own.xpcall = late_xpcall
     own.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
         searchpath = failing "there is no package.searchpath in the sandbox" }
-    local lenient = copy_of(own)
-    own._G = lock(lenient)
-    lenient._G = own._G
+    -- Libraries add missing functions to `_G`, so each bundle has its own, which it may change.
+    local writable = copy_of(own)
+    own._G, writable._G = writable, writable
     return lock(setmetatable(own, { __index = function(_, name)
-        if not ABSENT[name] then raise_unknown_global(globals, name) end
+        local added = rawget(writable, name)
+        if added == nil and not ABSENT[name] then raise_unknown_global(globals, name) end
+        return added
     end }))
 end
 

@@ -124,6 +124,9 @@ describe("the examples of commands", function()
         must("set-code", "SPRING", "access")
     end
     PREPARE.ticket, PREPARE.reissue = PREPARE.scan, PREPARE.admit
+    PREPARE["change-plugin"] = function()
+        must("install-plugin", [[{"plugin.lua":"return plugin{name='hello'}"}]], "--yes")
+    end
     PREPARE.waits = PREPARE.unwait
 
     -- Creates the state that an example assumes, and returns the example with real IDs and ports.

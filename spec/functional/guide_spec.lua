@@ -9,6 +9,8 @@ local PAGES = {
     { "guides/console", 4, manual.CINEMA },
     { "guides/custom-commands", 6, manual.CINEMA },
     { "guides/deploy-policy", 6, manual.CINEMA },
+    { "guides/plugins", 8, manual.CINEMA },
+    { "guides/write-plugin", 4, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },
     { "guides/scripts", 2, manual.CINEMA },

@@ -102,6 +102,13 @@ return {
         example = "usher policy check mine",
     },
     {
+        name = "plugin check", since = "0.3.0", usage = "plugin check PLUGIN",
+        description = "Loads a plugin on your machine and shows what it asks for, or reports an error with its file "
+            .. "and line. It needs no cluster. The other verbs are described under [`plugin`](#plugin).",
+        options = { { "PLUGIN", "A folder with `plugin.lua`, or the name of a plugin that is shipped with Usher." } },
+        example = "usher plugin check blocklist",
+    },
+    {
         name = "config check", since = "0.1.0", usage = "config check [PROFILE] [--file FILE]",
         description = "Validates the [configuration](configuration.md) without starting a node.",
         options = { { "PROFILE", "The profile to check." }, FILE },

@@ -4,7 +4,6 @@ local words = require "usher.test.words"
 
 local json = core.json
 
----@class House
 local House = {}
 
 --- Returns the files of the plugin in a folder, which is looked up next to the spec first, or nil if there is none.

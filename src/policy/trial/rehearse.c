@@ -278,7 +278,6 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     if (rc != 0) {
         return rc;
     }
-    (void)policy_load_plugins(h->p, h->s, false); /* Those that were installed at that time. */
     replay_rejections_before_entry(h, index);
     if (head.digest_before != store_digest(h->s)) { /* R1 */
         return error_set(e, ERR_CORRUPT, "entry %llu does not match the preceding state",
@@ -299,6 +298,7 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     replay_rejections_in_entry(h, index, UINT32_MAX);
     store_group_seal(h->s);
     store_group_commit(h->s);
+    (void)policy_load_plugins(h->p, h->s, false); /* The entry may have changed them. */
     return 0;
 }
 
@@ -368,6 +368,9 @@ static int open_candidate(struct rehearsal *h, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     int rc = policy_new(&o, h->registry, &h->p, e);
+    if (rc == 0) {
+        (void)policy_load_plugins(h->p, h->s, false);
+    }
     return rc != 0 ? rc : policy_load(h->p, UINT32_MAX, h->o->bundle, e);
 }
 
