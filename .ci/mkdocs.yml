@@ -36,6 +36,9 @@ nav:
           - guides/custom-commands.md
           - guides/test-policy.md
           - guides/deploy-policy.md
+      - Plugins:
+          - guides/plugins.md
+          - guides/write-plugin.md
       - Script and integrate:
           - guides/command-line.md
           - guides/console.md

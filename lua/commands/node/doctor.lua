@@ -191,7 +191,7 @@ local function show(version, place)
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
 end
 
---- Returns an error row if a member could not load the policy or has seen it fail. Otherwise returns nil.
+--- Returns an error row if a member could not load the policy or a plugin, or has seen one fail.
 local function policy_error(reporting)
     local refused, place, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
@@ -208,6 +208,14 @@ local function policy_error(reporting)
         return row("policy", "error", ("%s: policy %d failed%s in the last 5 minutes"):format(names_of(failed), version,
             where), ("find the cause with %s and --dry-run, or run `policy rollback`"):format(
             show(version, place)))
+    end
+    for _, case in ipairs { { "plugin_refused", "does not load, so requests that need its hooks or rules fail" },
+        { "plugin_failed", "failed inside a transaction in the last 5 minutes" } } do
+        local troubled, name = members_reporting(reporting, case[1])
+        if #troubled > 0 then
+            return row("policy", "error", ("%s: plugin %s %s"):format(names_of(troubled), name, case[2]),
+                ("see that node's log, then run `plugin rollback %s` or `plugin disable %s`"):format(name, name))
+        end
     end
 end
 
