@@ -127,12 +127,25 @@ describe("the examples of commands", function()
     PREPARE["change-plugin"] = function()
         must("install-plugin", [[{"plugin.lua":"return plugin{name='hello'}"}]], "--yes")
     end
+    PREPARE["start-payment"] = function(words)
+        must("add-event", "priced", "hall", "--currency", "EUR")
+        words["7H2K"] = must("book", "priced", "ann", "B9", "--set-price", "3500", "--unpaid").order
+    end
+    function PREPARE.settle(words)
+        PREPARE["start-payment"](words)
+        words.P3F9, words.cs_123 = must("start-payment", words["7H2K"], "--provider", "stripe").payment, words["7H2K"]
+    end
+    for _, name in ipairs { "set-payment", "expire-payment", "payment", "payments" } do
+        PREPARE[name] = PREPARE.settle
+    end
+    function PREPARE.reserve(words) words["2027%-05%-01"] = os.date("%Y-%m-%d", os.time() + 30 * 86400) end
     PREPARE.waits = PREPARE.unwait
 
     -- Creates the state that an example assumes, and returns the example with real IDs and ports.
     local function prepare(name, line)
         for _, event in ipairs(must("events", "--linearizable")) do
-            must("remove-event", event.event, "--cancel-orders")
+            must("cancel-event", event.event)
+            must("remove-event", event.event)
         end
         c:call(1, "remove-chart", "studio")
         must("add-event", "1", "hall")
