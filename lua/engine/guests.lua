@@ -18,7 +18,8 @@ local M = {}
 --- from the guest's IP address, and the command is rejected if `web.checkout` is set.
 ---@field waiting_list? boolean The command joins or leaves the waiting list of its `event`.
 ---@field route? string|false The path after `/shop/`. The default is the command's name, and `false` means none.
----@field access? string The access level that the guest has for this command. The default is `"client"`.
+---@field access? string The access level that the guest has for this command. The default is `"client"`, and
+--- only a read can have a higher one.
 ---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
 ---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
 

@@ -622,6 +622,10 @@ function Tx:policy_default() end
 ---@return nil|fun(tx: Tx, prefix: string): string[] complete The function, or nil if there is none.
 function Tx:completion(command, argument) end
 
+--- Returns the commands that have a form in the shop. The command `guest-forms` builds the forms from them.
+---@return table[] commands For each command, its `guest` declaration, and its `definition` as `commands` lists it.
+function Tx:guest_forms() end
+
 --- Compiles the files and deploys them as the next policy version. It fails with `CONFLICT` if an event uses a ruleset
 --- that they do not define.
 ---@param files table<string, string> The text of each file by name.
@@ -747,6 +751,7 @@ function Tx:seats_view(event, full, own) end
 ---@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one place. By default, places cost 0.
 ---@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] Up to 8 fees, discounts and taxes for each
 --- order, or a function that returns them.
+---@field questions? Question[] Up to 32 questions that buyers answer for each order or each ticket.
 ---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
 ---@field hooks? Hooks Functions that run when orders change.
 ---@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. With this key, even if its table
@@ -836,6 +841,7 @@ function Tx:seats_view(event, full, own) end
 ---@field errors? table<string, string> For each error code, when the command returns it.
 ---@field since? string The version of Usher that introduced a built-in command. Omit it in your own commands.
 ---@field console_only? boolean Whether the command needs a terminal. OpenAPI omits such commands.
+---@field guest? GuestDeclaration|false Lets guests of the shop call a transaction command.
 ---@field args? ArgumentSpec[] The positional arguments.
 ---@field options? ArgumentSpec[]|table<string, table> The `--name` options, as an ordered list or a table by name.
 ---@field run fun(tx: Tx, req: Request): any Runs the command and returns its response. To reject the request, it calls

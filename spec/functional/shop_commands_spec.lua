@@ -1,6 +1,7 @@
 --- Tests a policy's guest commands and questions over HTTP, through a follower.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
+local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 
 local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true, language = "de" }
@@ -85,6 +86,16 @@ describe("a guest at a follower", function()
             { booked.answers, booked.metadata, booked.contact })
         local _, seen = guest().get("orders/" .. order.order)
         assert.same({ "booked" }, { seen.status, seen.answers, seen.contact })
+    end)
+
+    it("reaches a plugin's command, but never at the route of a built-in one", function()
+        c:must(1, "install-plugin", plugin_cluster.bundle([[
+            return plugin { name = "early", version = "1",
+            summary = "Greets", commands = {
+                command { name = "a-greeting", guest = {}, run = function() return { message = "hello" } end },
+                command { name = "a-hold", guest = { route = "hold" }, run = function() return {} end } } }]], "1"), "--yes")
+        process.wait_for("the follower has the plugin", 20, function() return guest().post("a-greeting", {}) == 200 end)
+        assert.equal("held", select(2, guest().post("hold", { event = "1", seats = { "A4" } })).status)
     end)
 
     it("is subject to the profile's limits", function()

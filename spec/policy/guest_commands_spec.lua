@@ -69,6 +69,7 @@ describe("a guest's command", function()
         assert.is_nil(load_error(SAFE))
         assert.matches("guests have 'client'", load_error(SAFE, 'access = "operator",'), 1, true)
         for guest, expected in pairs {
+            ['{ access = "admin" }'] = "only a read",
             ["true"] = "must be a table",
             ['{ args = { "order", "to" } }'] = "any buyer's order",
             ['{ args = { "order", "to", "notes" }, order = "order" }'] = "no argument 'notes'",

@@ -53,3 +53,20 @@ describe("the shop in a cluster of two versions", function()
         end)
     end
 end)
+
+describe("the shop of a node with the lua folder of version 0.2.0", function()
+    it("sells and protects orders", function()
+        local port = cluster.free_port()
+        local c = cluster.new { n = 1, profile = ('lua = %q, web = { listen = "localhost:%d" }')
+            :format(require("spec.support.released")[2].tree .. "/lua", port) }
+        finally(function() c:close() end)
+        local web, jar = curl.new(port), c.dir .. "/jar"
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+        assert.equal("1", select(2, web:get(1, "/shop/events"))[1].event)
+        local _, held = web:post(1, "/shop/hold", { event = "1", seats = { "A1" } }, "-c", jar)
+        local confirm = { order = held.order, contact = CONTACT }
+        assert.equal(403, (web:post(1, "/shop/confirm", confirm)))
+        assert.equal("booked", select(2, web:post(1, "/shop/confirm", confirm, "-b", jar)).status)
+        assert.is_nil(select(2, web:get(1, "/shop/orders/" .. held.order)).metadata)
+    end)
+end)

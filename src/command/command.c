@@ -244,6 +244,11 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
+bool guest_declaration_is_inherited(const char *since)
+{
+    return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
+}
+
 static bool is_named(const struct arg_def *arg, const char *name)
 {
     return name != NULL && strcmp(arg->name, name) == 0;

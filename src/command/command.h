@@ -184,6 +184,9 @@ const struct call_value *call_value(const struct call *c, const char *name);
 
 /* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
+/* Returns whether a built-in command from the version `since` was released without its `guest`
+ * declaration. Stored policies may contain copies of such a command, which inherit it. */
+bool guest_declaration_is_inherited(const char *since);
 /* Checks a guest's call against the command's `guest` declaration, except for the ownership of the
  * order. `customer` is the guest's customer ID, or "" to accept any. Returns ERR_NOPERM if guests
  * may not call the command, and ERR_BADARG for an argument that they may not pass. */

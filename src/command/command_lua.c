@@ -454,6 +454,9 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
     guest->waiting_list = flag_member(L, t, "waiting_list");
     list_member(L, t, "statuses", &guest->statuses);
     list_member(L, t, "public_fields", &guest->public_fields);
+    if (guest->access > ACCESS_CLIENT && def->read == READ_NONE) {
+        luaL_error(L, "guest: only a read can give guests more than 'client' access");
+    }
     if (!flag_member(L, t, "inherited")) {
         check_guest(L, def);
         check_guest_form(L, t, def);

@@ -135,7 +135,7 @@ export function questionField(question, stored, currency) {
     input.setAttribute("aria-describedby", [help?.id, errorSlot.id].filter(Boolean).join(" "));
     return {
         name: question.name, input, read: () => control.read(),
-        element: h("div", { class: "question" },
+        element: h("div", { class: checkbox ? "question checkbox" : "question" },
             checkbox ? h("label", { class: "choice" }, input, text) : h("label", null, text, input), help, errorSlot),
         /** Shows or clears the field's error. A missing answer is an error only if `final` is true. @param {boolean} final */
         validate(final) {

@@ -35,25 +35,35 @@ static const struct shop_route {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-/* Returns the command that declares the request's path as its route, or NULL. The route
- * usher:NAME leads to a new built-in command even if a user's command has taken its name. The
- * commands that the shop had from the start cannot be reached that way, so that a policy's copy
- * always applies. */
-static const struct command_def *find_declared(const struct registry *registry, struct span path)
+/* Returns the command that declares this route, or NULL. A plugin cannot take over the route of a
+ * built-in command or of the policy. */
+static const struct command_def *find_declared(const struct registry *registry, struct span route)
+{
+    const struct command_def *found = NULL;
+    for (size_t i = 0; i < registry_count(registry); i++) {
+        const struct command_def *def = registry_at(registry, i);
+        if (def->guest != NULL && def->guest->route != NULL && span_is(route, def->guest->route) &&
+            (found == NULL || (found->plugin != NULL && def->plugin == NULL))) {
+            found = def;
+        }
+    }
+    return found;
+}
+
+/* Returns the guest command at this path, or NULL. /shop/usher:NAME leads to a new built-in command
+ * even if a user's command has taken its name. The shop's original commands cannot be reached that
+ * way, so that guests never bypass a policy's copy of them. */
+static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
     struct span route = span_make(path.data + skip, path.len - skip);
-    for (size_t i = 0; i < registry_count(registry); i++) {
-        const struct command_def *def = registry_at(registry, i);
-        if (def->guest != NULL && def->guest->route != NULL && span_is(route, def->guest->route)) {
-            return def;
-        }
+    if (memchr(route.data, ':', route.len) == NULL) {
+        return find_declared(registry, route);
     }
     const struct command_def *def = registry_find(registry, route);
-    bool qualified = def != NULL && def->guest != NULL && def->guest->route != NULL &&
-                     def->since != NULL && strcmp(def->since, "0.1.0") != 0 &&
-                     strcmp(def->since, "0.2.0") != 0 && memchr(route.data, ':', route.len) != NULL;
-    return qualified ? def : NULL;
+    bool reachable = def != NULL && def->guest != NULL && def->guest->route != NULL &&
+                     def->since != NULL && !guest_declaration_is_inherited(def->since);
+    return reachable ? def : NULL;
 }
 
 /* Sets x->shop->command, and keeps the definition alive even if a new policy replaces it. Returns
@@ -93,7 +103,7 @@ static shop_handler find_handler(struct http_exchange *x)
             return usable ? route->run : NULL;
         }
     }
-    const struct command_def *def = reads || writes ? NULL : find_declared(registry, x->in.path);
+    const struct command_def *def = reads || writes ? NULL : find_command(registry, x->in.path);
     if (def != NULL && method_matches(x, def->read != READ_NONE ? "GET" : "POST")) {
         (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s%s",
                        registry_find(registry, span_of(def->name)) == def ? "" : COMMAND_QUALIFIER,

@@ -13,7 +13,10 @@ import { typeName } from "../what.js";
 export async function fetchQuestions(order) {
     const events = [...new Set(order.seats.map((place) => place.event))];
     const lists = await Promise.all(events.map((event) =>
-        request("GET", `/shop/usher:questions?event=${encodeURIComponent(event)}`)));
+        request("GET", `/shop/usher:questions?event=${encodeURIComponent(event)}`).catch((error) => {
+            if (error.code !== "NOTFOUND") throw error;
+            return []; // During an upgrade, a proxy may send the request to a node that has no questions.
+        })));
     return new Map(events.map((event, i) => [event, lists[i]]));
 }
 

@@ -131,8 +131,9 @@ export function orderPanel(desk, task) {
     h("p", { class: "places" }, eventPlaces.map((place) => h("span", { class: seats.includes(place.seat) ? "place on"
         : "place" }, placeName(place)))),
     eventPlaces.length > 1 && live && h("p", { class: "small soft" }, "To change only some seats, select them on the map."),
-    otherEvents.length > 0 && otherEventsNote(otherEvents), answerList(order, event),
+    otherEvents.length > 0 && otherEventsNote(otherEvents),
     order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
         h("p", { class: "sum" }, money(order.price, order.currency))),
-    paymentPanel(order, show), errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}));
+    paymentPanel(order, show), errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}),
+    answerList(order, event));
 }

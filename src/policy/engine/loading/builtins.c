@@ -68,7 +68,7 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
     if (lua_getfield(L, copy, "guest") == LUA_TNIL &&
         lua_getfield(L, copy, "name") == LUA_TSTRING && lua_rawget(L, originals) == LUA_TTABLE &&
         lua_getfield(L, -1, "since") == LUA_TSTRING &&
-        (span_is(vm_to_span(L, -1), "0.1.0") || span_is(vm_to_span(L, -1), "0.2.0")) &&
+        guest_declaration_is_inherited(lua_tostring(L, -1)) &&
         lua_getfield(L, -2, "guest") == LUA_TTABLE) {
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "inherited");
