@@ -390,11 +390,12 @@ function Tx:take(t) end
 ---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
---- Extends a hold. The rules for the verb `extend` always evaluate the request.
+--- Changes when a hold expires. The rules for the verb `extend` evaluate the request.
 ---@param order Order The hold.
 ---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules and `hold_max`.
 ---@return Order order The extended order.
-function Tx:extend(order, until_ms) end
+function Tx:extend(order, until_ms, options) end
 
 --- Ends an order, or removes some of its places. The remaining places are priced again as a smaller party.
 ---@param order Order The order.
