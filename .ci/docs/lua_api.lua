@@ -62,10 +62,11 @@ local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
 local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",
-    "lua/engine/dates.lua", "lua/engine/plugin_settings.lua" }
+    "lua/engine/dates.lua", "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua" }
 local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json" },
     { "Plugins", "PluginSpec PluginNeeds PluginSetting" },
+    { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions BestOptions BestFailure JudgeOptions NearOptions PolicyRecord" },
     { "Events and seats", "Event Counts Section Row Seat Area" },

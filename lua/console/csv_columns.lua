@@ -62,9 +62,11 @@ local LAYOUTS = {
     ["transfer-leader"] = { layout("leader from message transferred", "transferred") },
     drain = { layout("leader draining message", "draining") },
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },
+    questions = { layout("name type per label help required default choices min max", "per") },
+    ["guest-forms"] = { layout "route title text button done contact values fields" },
     whoami = { layout "name access roles" },
     commands = { layout("name access aliases args example group kind read summary usage description response errors"
-        .. " since console_only") },
+        .. " since console_only guest") },
     ["get-showtimes"] = { layout "id free movie reserved theater time" },
     ["get-state"] = { layout("free reservedSeats showtime index", "showtime") },
     ["get-raw-logs"] = { LOG },
@@ -72,6 +74,7 @@ local LAYOUTS = {
 for names, shared in pairs {
     ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,
     ["pay refund"] = ORDER,
+    ["set-answers"] = ORDER,
     ["add-event set-event open-event close-event"] = EVENT,
     ["block unblock"] = layout "event status seats index reason",
     ["get set"] = layout("index key value", "key"),

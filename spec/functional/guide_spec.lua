@@ -11,6 +11,7 @@ local PAGES = {
     { "guides/deploy-policy", 6, manual.CINEMA },
     { "guides/plugins", 8, manual.CINEMA },
     { "guides/write-plugin", 4, manual.CINEMA },
+    { "guides/guests", 2, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },
     { "guides/scripts", 2, manual.CINEMA },

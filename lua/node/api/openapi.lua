@@ -157,7 +157,8 @@ local function route_parameters(route, command, arguments)
     end
     for _, argument in ipairs(route[1] == "GET" and arguments or {}) do
         local value = argument_schema(command, argument)
-        add { name = argument.name, ["in"] = "query", schema = value, description = value.description }
+        add { name = argument.name, ["in"] = "query", schema = value, description = value.description,
+            required = argument.required or nil }
     end
     if route.cached then add(ref("parameters", "IfNoneMatch")) end
     if route.stream then
@@ -168,8 +169,21 @@ local function route_parameters(route, command, arguments)
     return parameters
 end
 
+-- Returns the names of the arguments that a route accepts, separated by spaces.
+local function argument_names(route, command)
+    local guest = not route.arguments and route[2]:find "^/shop/" and command.guest
+    return guest and table.concat(guest.args, " ") .. (guest.contact and " contact" or "") or route.arguments or ""
+end
+
+-- Returns the route of a guest command that routes.lua does not describe. Its response type is that of the command.
+local function guest_route(command)
+    local typed = command.response and pcall(schema.of, command.response)
+    return { command.read and "GET" or "POST", "/shop/" .. command.guest.route, "shop." .. command.name,
+        summary = command.summary, response = typed and command.response or "any" }
+end
+
 local function route_operation(input, route, command)
-    local arguments = command and select_arguments(command, route.arguments or "") or {}
+    local arguments = command and select_arguments(command, argument_names(route, command)) or {}
     local operation = {
         operationId = route[3], summary = route.summary, description = route.description,
         parameters = route_parameters(route, command, arguments),
@@ -193,6 +207,10 @@ local function paths_of(input)
     local paths, commands = {}, {}
     for _, command in ipairs(input.commands) do
         commands[command.name] = command
+        if command.guest then
+            local route = guest_route(command)
+            paths[route[2]] = { [route[1]:lower()] = route_operation(input, route, command) }
+        end
         if not command.console_only then
             paths["/v1/" .. command.name] = { post = command_operation(input, command) }
         end
