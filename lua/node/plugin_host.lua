@@ -37,10 +37,21 @@ local function joined(...)
     return table.concat(parts, " ", 1, parts.n)
 end
 
+local LOG_LINES_PER_SECOND = 100
+
+--- Returns the plugin's `log` table. It drops lines beyond a limit, so that a loop cannot fill the node's disk.
 local function new_log(services)
-    local log = {}
+    local log, second, count = {}, 0, 0
     for _, level in ipairs { "debug", "info", "warn", "error" } do
-        log[level] = function(...) services.log(level, joined(...)) end
+        log[level] = function(...)
+            local now = services.now() // 1000
+            second, count = now, now == second and count + 1 or 1
+            if count <= LOG_LINES_PER_SECOND then
+                services.log(level, joined(...))
+            elseif count == LOG_LINES_PER_SECOND + 1 then
+                services.log("warn", "the plugin logs too much, so further lines in this second are dropped")
+            end
+        end
     end
     return log
 end

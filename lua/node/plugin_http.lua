@@ -159,11 +159,15 @@ function M.serve(route, ctx, req, output)
     if response.headers then lines, given = header_lines(response.headers) end
     if response.redirect then lines = lines .. "Location: " .. header_value("Location", response.redirect) .. "\r\n" end
     if #lines > HEADER_BYTES_MAX then invalid("the headers exceed %d bytes", HEADER_BYTES_MAX) end
+    local cache = given["cache-control"]
+    if cache and route.access ~= "public" and not (cache:find "private" or cache:find "no%-store") then
+        invalid "Cache-Control must contain `private` or `no-store`, because the route is not public"
+    end
     content_type = given["content-type"] or content_type
     if content_type and content_type ~= "application/json" and not given["content-security-policy"] then
         lines = lines .. PAGE_POLICY
     end
-    if output.respond(status, content_type, lines, body, given["cache-control"] ~= nil) and not body then
+    if output.respond(status, content_type, lines, body, cache ~= nil) and not body then
         response.stream(output.write)
     end
 end

@@ -14,6 +14,7 @@ return plugin { name = "faulty", needs = { http = true },
     jobs = { spin = spin, sort = sort },
     routes = { route("/spin", spin), route("/sort", sort), route("/grow", grow),
         route("/catch", function() while true do pcall(sort) end end),
+        route("/chatter", function() for i = 1, 20000 do print("chatter", i) end end),
         route("/wait", function() sleep(300) end),
         route("/call", function(_, req) return { body = select(3, http { url = req.query.url }) or "sent" } end),
         route("/hoard", function() return { body = tostring(#hoard) } end) } }]]
@@ -103,6 +104,12 @@ describe("a faulty plugin", function()
         process.wait_for("the loops have run for a while", 20, function() return socket.gettime() > start + 1.5 end)
         assert.truthy((cpu_seconds() - cpu) / (socket.gettime() - start) < 0.5)
         c:must(1, "jobs", "drop", "faulty")
+    end)
+
+    it("cannot flood the log", function()
+        assert.equal(204, (web:get(1, "/x/faulty/chatter")))
+        plugin_cluster.logged(c, 1, "the plugin logs too much")
+        assert.truthy(select(2, c.nodes[1].process:output():gsub("chatter %d", "")) < 5000)
     end)
 
     it("cannot use up the tasks of the node", function()

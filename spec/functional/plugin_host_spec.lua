@@ -141,6 +141,31 @@ describe("a plugin", function()
         link:close()
     end)
 
+    it("fails no request while it is upgraded, and runs again after a restart", function()
+        local source = [[return plugin { name = "busy", routes = { { "GET", "/", access = "public", rate = 100000,
+            run = function() sleep "50ms" return { body = "<%d>" } end } } }]]
+        local i, request = c:follower(), "GET /x/busy/ HTTP/1.1\r\nHost: localhost\r\n"
+        plugin_cluster.install(c, "busy", source:format(0))
+        local link = assert(socket.connect("127.0.0.1", c.port + i - 1))
+        link:settimeout(20)
+        for version = 1, 3 do
+            link:send((request .. "\r\n"):rep(50) .. request .. "Content-Length: 1\r\n\r\n")
+            plugin_cluster.install(c, "busy", source:format(version))
+            link:send "x" -- This request has begun before the upgrade, and is complete only now.
+        end
+        link:send(request .. "Connection: close\r\n\r\n")
+        local text = assert(link:receive "*a")
+        link:close()
+        assert.equal(3 * 51 + 1, select(2, text:gsub("HTTP/1.1 200", "")))
+        assert.matches("<0>.*<3>$", text)
+
+        c:must(i, "snapshot")
+        assert.equal(0, c:stop(i))
+        c:start(i)
+        c:ready()
+        process.wait_for("the route runs", 20, function() return select(2, web:get(i, "/x/busy/")) == "<3>" end)
+    end)
+
     it("requests only the hosts that the profile allows it", function()
         local attempts = ("crm = function() return http { url = %q } end,"
             .. "other = function() return http { url = %q } end, hook = function() return http { url = %q } end")

@@ -34,6 +34,7 @@ return plugin { name = "demo", routes = {
     { "GET", "/staff", run = echo }, { "POST", "/staff", run = echo },
     { "GET", "/guest", access = "guest", run = echo }, { "POST", "/guest", access = "guest", run = echo },
     public("GET", "/respond/:name", function(_, req) return RESPONSES[req.params.name] end),
+    { "GET", "/shared", access = "guest", run = function() return RESPONSES.text end },
     public("GET", "/broken", function() error "the cellar is flooded" end),
     public("GET", "/slow", function() sleep(60) end, { timeout = "100ms" }),
     public("POST", "/small", echo, { max_body = 10 }),
@@ -127,6 +128,7 @@ describe("a plugin's routes", function()
             assert.equal(500, status, name)
             assert.is_nil(headers["set-cookie"])
         end
+        assert.equal(500, (web:get(1, "/x/demo/shared"))) -- A proxy could give one guest's page to another.
     end)
 
     it("respond to unknown paths, other methods and HEAD", function()

@@ -30,6 +30,7 @@ struct plugin_instance {
     size_t routes_count;
     struct route_call *calls; /* The calls whose task is running. */
     size_t calls_count;
+    uint64_t seen_index; /* Lets a request read the writes of earlier ones (see request.h). */
     char missing_secrets[ERROR_HINT_BYTES]; /* Their names, separated by commas, or "". */
     bool stopped; /* The plugin was disabled or removed, so none of its code may run. */
 };

@@ -122,6 +122,9 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     c->route->busy_ns += env_of(c)->ops->mono_ns(env_of(c)) - c->started_ns;
     LIST_UNLINK(&c->plugin->calls, c);
     c->plugin->calls_count--;
+    if (c->plugin->seen_index < c->task->seen_index) {
+        c->plugin->seen_index = c->task->seen_index;
+    }
     /* A complete response that waits behind an earlier one has not been released yet. */
     bool open = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
@@ -315,6 +318,7 @@ void route_call_run(struct route_call *c, const struct route_request *r,
     c->deadline_ms = c->task->started_ms + c->route->timeout_ms;
     c->task->on = &call_events;
     c->task->arg = c;
+    c->task->seen_index = p->seen_index;
     LIST_PUSH(&p->calls, c);
     p->calls_count++;
     if (vm_protected(p->vm, build_route_task, &start, &e) == 0) {
