@@ -8,9 +8,12 @@ local LABELS = {
     member = "The member's address.",
     outcome = "For requests, `OK` or the [error code](errors.md). For webhooks, `taken` if the receiver accepted the "
         .. "message and `refused` otherwise. For jobs, `succeeded` or `failed`.",
+    plugin = "The plugin's name. Its counters start at zero whenever it is installed, changed or restarted.",
     protocol = "`http` or `resp`.",
     queue = "The owner and the name of jobs, such as `crm/notify`.",
+    route = "The method and the path of a plugin's route, such as `POST /x/crm/cancel/:order`.",
     state = "For seats, `free`, `held`, `booked` or `blocked`. For jobs, `waiting`, `failing` or `dead`.",
+    status = "`2xx`, `3xx`, `4xx` or `5xx`.",
     version = "The version of Usher.",
     webhook = "The webhook's name in the profile.",
 }

@@ -48,13 +48,16 @@ struct cluster_member_change {
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
-#define POLICY_KNOWN       1u  /* The node reports its policy status. */
-#define POLICY_REFUSED     2u  /* The active policy fails to load on the node. */
-#define POLICY_UNRULED     4u  /* The node has no other active policy either, so it cannot sell. */
-#define POLICY_FAILED      8u  /* A request or an expiry recently failed with a policy error. */
-#define PLUGIN_REFUSED     16u /* A plugin fails to load. The place is its name. */
-#define PLUGIN_FAILED      32u /* A plugin recently failed in a transaction. The place is its name. */
-#define POLICY_PLACE_WORDS 8
+#define POLICY_KNOWN        1u  /* The node reports its policy status. */
+#define POLICY_REFUSED      2u  /* The active policy fails to load on the node. */
+#define POLICY_UNRULED      4u  /* The node has no other active policy either, so it cannot sell. */
+#define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
+#define PLUGIN_REFUSED      16u /* A plugin fails to load. The place is its name. */
+#define PLUGIN_FAILED       32u /* A plugin recently failed in a transaction. The place is its name. */
+#define PLUGIN_NOT_LOADED   256u  /* The routes, jobs and timers of a plugin fail to load. */
+#define PLUGIN_LACKS_SECRET 512u  /* The profile lacks a secret that a plugin declares. */
+#define PLUGIN_FAILING      1024u /* A route or a timer of a plugin has recently failed. */
+#define POLICY_PLACE_WORDS  8
 
 /* The status report that each node sends to all other nodes once a second (see health/vitals.c). */
 struct cluster_vitals {

@@ -53,9 +53,6 @@ void scripts_node_cancel(void *arg, struct request *r);
 /* Loads, replaces or stops plugins soon, if the store's plugins have changed. Call it at the start,
  * after each commit and after a restore. */
 void scripts_update_plugins(struct scripts *s);
-#define PLUGIN_NOT_LOADED   256u
-#define PLUGIN_LACKS_SECRET 512u
-#define PLUGIN_FAILING      1024u
 /* Returns the flags for cluster_vitals.policy_state that describe the routes and timers of plugins.
  */
 uint64_t scripts_plugin_flags(const struct scripts *s);
