@@ -11,12 +11,13 @@ files["lua/usher/*.lua"] = { read_globals = vm }
 files["lua/engine"] = { read_globals = vm }
 files["lua/usher/rules/*.lua"] = { read_globals = vm }
 files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail" } }
+files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 
 -- The script VM.
-local node = { "command", "json", "usher", "on", "on_job", "every", "append", "check", "arg", "http", "mail", "show", "exit",
-    "now", "time", "date", "sleep", "log", "print" }
+local node = { "command", "json", "usher", "on", "on_job", "every", "append", "check", "arg", "http", "mail",
+    "show", "exit", "now", "time", "date", "sleep", "log", "print" }
 files["lua/commands/node"] = { read_globals = node }
 files["lua/node"] = { read_globals = { "json", "usher" } }
 files["lua/hooks"] = { read_globals = node }

@@ -308,7 +308,7 @@ set(SLOW_TESTS test_bootstrap test_store_size
     spec/functional/cut_off spec/functional/disk spec/functional/embed_build spec/functional/follow
     spec/functional/http_openapi spec/functional/http_rolling spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/quorum spec/functional/webhooks_failover
-    spec/functional/webhooks_manual
+    spec/functional/webhooks_manual spec/functional/jobs_failover
     spec/page/embed spec/page/large spec/page/proxy spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)

@@ -829,4 +829,42 @@ return {
         from = "return be64toh(word);", to = "return le64toh(word);",
         test = "test_tree", case = "test_order_is_bytewise",
     },
+
+    -- ---- Jobs: each runs at least once, and only after its commit ------------------
+    {
+        name = "job-before-commit", breaks = "a job starts only after its transaction has committed",
+        file = "src/script/jobs/job_runner.c",
+        from = "found && job_id_index(job->id) <= p->committed;", to = "found;",
+        test = "test_job_runner", case = "test_job_waits_for_its_commit",
+    },
+    {
+        name = "job-started-twice", breaks = "a leader does not start a job that it is already running",
+        file = "src/script/jobs/job_runner.c",
+        from = "    return a != NULL;\n", to = "    return a != NULL && a->state == ATTEMPT_RUNNING;\n",
+        test = "test_job_runner", case = "test_outcomes_are_batched",
+    },
+    {
+        name = "idle-owner-waits", breaks = "the jobs of one owner cannot block those of another",
+        file = "src/script/jobs/job_runner.c",
+        from = "(of_owner == 0 || r->running < JOBS_RUNNING_MAX)", to = "r->running < JOBS_RUNNING_MAX",
+        test = "test_job_runner", case = "test_busy_owners_do_not_block_others",
+    },
+    {
+        name = "job-by-wrong-clock", breaks = "a leader whose clock is ahead does not start jobs early",
+        file = "src/script/jobs/job_runner.c",
+        from = "bool ready = cluster_is_ready_leader(r->o.cluster);", to = "bool ready = status.ready;",
+        test = "test_job_runner", case = "test_wrong_clock_starts_nothing",
+    },
+    {
+        name = "failed-job-deleted", breaks = "a job is kept until an attempt has succeeded",
+        file = "lua/commands/jobs.lua",
+        from = "    if outcome.error then\n", to = "    if outcome.error and job.failures == 0 then\n",
+        spec = "spec/policy/jobs_spec.lua", case = "back off up to ten minutes",
+    },
+    {
+        name = "job-id-without-index", breaks = "a job's ID is not reused after a restore",
+        file = "src/store/records/job_records.c",
+        from = "index << 2 | sequence >> 30", to = "(index & 0) << 2 | sequence >> 30",
+        spec = "spec/functional/jobs_spec.lua", case = "are restored with their IDs",
+    },
 }

@@ -6,9 +6,6 @@
 
 #include "base/limits.h"
 
-#define BACKOFF_MIN_MS WEBHOOK_PAUSE_MIN_MS
-#define BACKOFF_MAX_MS WEBHOOK_PAUSE_MAX_MS
-
 /* Returns the delay after this many consecutive failures: 1 s, 2 s, 4 s and so on, up to 10
  * minutes. `random` varies it by up to 25 % in either direction, to spread out retries. */
 static inline uint64_t backoff_ms(uint32_t failures, uint32_t random)

@@ -369,6 +369,34 @@
  * an organizer has only a few. */
 #define LAYOUTS_KEPT            16
 
+/* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
+/* The sizes of a job's parts, and the number of job names that one owner can use at a time. They
+ * are part of the stored format: a job must fit in one key-value entry. */
+#define JOB_NAME_BYTES_MAX         64
+#define JOB_KEY_BYTES_MAX          256
+#define JOB_DATA_BYTES_MAX         (32 * 1024)
+#define JOB_ERROR_BYTES_MAX        400
+#define JOB_QUEUES_MAX             64
+/* These stop a plugin that floods its queues before the nodes run out of memory. A job takes about
+ * 130 bytes plus its data. */
+#define JOBS_PER_OWNER_MAX         2000000
+#define JOBS_BYTES_PER_OWNER_MAX   (256 * 1024 * 1024)
+#define JOBS_PER_TRANSACTION_MAX   1000
+/* The default and the largest number of attempts. With the backoff, the default lasts a day. */
+#define JOB_ATTEMPTS               150
+#define JOB_ATTEMPTS_MAX           1000000
+/* A queue is reported as late if a job has been due for this long. */
+#define JOB_LATE_MS                (5 * 60000)
+/* The most jobs that run at once, in total, per owner and per queue. The total leaves some of
+ * OUTGOING_CALLS_MAX to other scripts. An owner without a running job can always start one. */
+#define JOBS_RUNNING_MAX           24
+#define JOBS_RUNNING_PER_OWNER_MAX 12
+#define JOBS_RUNNING_PER_QUEUE_MAX 8
+/* The time limit of one attempt, which is enough for three requests that time out. */
+#define JOB_TIMEOUT_MS             60000
+/* The most attempts whose outcome is not yet committed. A new leader repeats at most these. */
+#define JOBS_UNRECORDED_MAX        256
+
 /* ---- Outgoing requests (src/net/outgoing, src/net/webhooks) ---------------------------------- */
 /* The most concurrent HTTP requests of scripts. This throttles a hook that sends one per
  * booking. */
@@ -393,10 +421,10 @@
 #define WEBHOOK_CALLS_MAX         8
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
-/* The retry delay doubles from the minimum to the maximum. A receiver that was down for a day gets
- * its messages within ten minutes of coming back. */
-#define WEBHOOK_PAUSE_MIN_MS      1000
-#define WEBHOOK_PAUSE_MAX_MS      600000
+/* The retry delay of webhooks and jobs doubles from the minimum to the maximum. A receiver that was
+ * down for a day gets its messages within ten minutes of coming back. */
+#define BACKOFF_MIN_MS            1000
+#define BACKOFF_MAX_MS            600000
 /* A webhook's cursor is written to the log at most this often. A new leader resends whatever was
  * delivered after the last write. */
 #define WEBHOOK_SAVE_MS           2000

@@ -97,11 +97,10 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
         }
         break;
     case UNDO_KV:
-        if (from != NULL) {
-            kv_link(s, from, false);
-        }
-        if (to != NULL) {
-            kv_link(s, to, true);
+        if (from != NULL && to != NULL) {
+            kv_replace(s, from, to);
+        } else {
+            kv_link(s, from != NULL ? from : to, to != NULL);
         }
         break;
     case UNDO_RECORD:

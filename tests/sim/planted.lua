@@ -15,6 +15,8 @@ return {
         -- store
         "undo-in-wrong-order", "seat-sold-twice",
         "results-not-in-snapshot", "snapshot-of-speculation",
+        -- jobs
+        "job-before-commit", "failed-job-deleted",
     },
     {
         name = "request-id-forgotten", breaks = "a request ID takes effect only once",

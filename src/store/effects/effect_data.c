@@ -33,18 +33,12 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
     return 0;
 }
 
-int do_kv_set(struct store *s, const struct effect *f, struct error *e)
+int change_kv(struct store *s, struct kv_node *old, struct span key, struct span value,
+              struct error *e)
 {
-    if (f->id.len == 0 || f->id.len > KV_KEY_BYTES_MAX || !text_is_utf8(f->id)) {
-        return error_set(e, ERR_BADARG, "a key must be 1 to %d bytes of UTF-8", KV_KEY_BYTES_MAX);
-    }
-    if (f->text.len > KV_VALUE_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "the value has %zu bytes, but the limit is %d", f->text.len,
-                         KV_VALUE_BYTES_MAX);
-    }
-    struct kv_node *old = (struct kv_node *)(void *)tree_find(s->kv, f->id), *fresh = NULL;
-    if (f->text.len > 0) {
-        fresh = kv_make(s, f->id, f->text);
+    struct kv_node *fresh = NULL;
+    if (value.len > 0) {
+        fresh = kv_make(s, key, value);
         if (fresh == NULL) {
             return no_memory(e);
         }
@@ -57,6 +51,18 @@ int do_kv_set(struct store *s, const struct effect *f, struct error *e)
     }
     apply_change(s, (struct undo){ .kind = UNDO_KV, .old.p = old, .new.p = fresh });
     return 0;
+}
+
+int do_kv_set(struct store *s, const struct effect *f, struct error *e)
+{
+    if (f->id.len == 0 || f->id.len > KV_KEY_BYTES_MAX || !text_is_utf8(f->id)) {
+        return error_set(e, ERR_BADARG, "a key must be 1 to %d bytes of UTF-8", KV_KEY_BYTES_MAX);
+    }
+    if (f->text.len > KV_VALUE_BYTES_MAX) {
+        return error_set(e, ERR_TOOBIG, "the value has %zu bytes, but the limit is %d", f->text.len,
+                         KV_VALUE_BYTES_MAX);
+    }
+    return change_kv(s, kv_find(s, f->id), f->id, f->text, e);
 }
 
 /* ---- Results ---- */

@@ -20,8 +20,7 @@
  * so spans that point into it remain valid during the effect. */
 static int set_entry(struct store *s, struct span key, struct span value, struct error *e)
 {
-    const struct effect f = { .kind = EFFECT_KV_SET, .id = key, .text = value };
-    return do_kv_set(s, &f, e);
+    return change_kv(s, kv_find(s, key), key, value, e);
 }
 
 /* Adds a job to the counts of its queue if `sign` is 1, or subtracts it if `sign` is -1. */
@@ -32,18 +31,16 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
 }
 
 /* Adds the counts in `change` to its queue in the owner's entry, and drops a queue that is empty.
- */
-static int change_counts(struct store *s, const struct job_queue *change, struct error *e)
+ * `old` is the node of that entry's key, or NULL. */
+static int change_counts(struct store *s, struct span key, struct kv_node *old,
+                         const struct job_queue *change, struct error *e)
 {
     uint8_t bytes[OWNER_BUFFER_BYTES];
     struct buf value = { .data = bytes, .cap = sizeof bytes };
-    struct job_key k;
-    struct span key = job_owner_key(&k, change->owner), old = SPAN_EMPTY;
     struct job_queue q, sum = *change;
     struct reader r;
     size_t others = 0;
-    (void)store_kv(s, key, &old);
-    reader_init(&r, old.data, old.len);
+    reader_init(&r, old != NULL ? old->text + key.len : "", old != NULL ? old->value_len : 0);
     while (job_queue_read(&r, &q)) {
         if (span_eq(q.name, change->name)) {
             for (int state = 0; state < JOB_STATES; state++) {
@@ -60,7 +57,7 @@ static int change_counts(struct store *s, const struct job_queue *change, struct
     if ((sum.counts[JOB_WAITING] | sum.counts[JOB_FAILING] | sum.counts[JOB_DEAD]) != 0) {
         job_queue_put(&value, &sum);
     }
-    return set_entry(s, key, buf_span(&value), e);
+    return change_kv(s, old, key, buf_span(&value), e);
 }
 
 /* Writes a job's entries, and adds it to `change`. */
@@ -70,9 +67,13 @@ static int link_job(struct store *s, const struct job *job, struct job_queue *ch
     uint8_t bytes[RECORD_BUFFER_BYTES];
     struct buf value = { .data = bytes, .cap = sizeof bytes };
     struct job_key k;
+    struct span key = job_record_key(&k, job);
+    if (kv_find(s, key) != NULL) {
+        return error_set(e, ERR_CONFLICT, "the job's ID is already in use");
+    }
     job_record_put(&value, job);
     count_job(change, job, 1);
-    int rc = set_entry(s, job_record_key(&k, job), buf_span(&value), e);
+    int rc = change_kv(s, NULL, key, buf_span(&value), e);
     if (rc == 0 && job->state == JOB_FAILING) {
         rc = set_entry(s, job_schedule_key(&k, job), span_of("1"), e);
     }
@@ -108,17 +109,15 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
                              .attempts_max = f->number,
                              .key = f->request,
                              .data = f->text };
-    struct job_key k;
-    struct span other;
     if (job.data.len > JOB_DATA_BYTES_MAX) {
         return error_set(e, ERR_TOOBIG, "the job's data has %zu bytes as JSON, but the limit is %d",
                          job.data.len, JOB_DATA_BYTES_MAX);
     }
-    if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX) {
+    if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX || !text_is_utf8(job.key)) {
         return error_set(e, ERR_BADARG, "the job's ID or key is invalid");
     }
     /* An ID names the entry that adds it, so only a job of this entry can have the same ID. */
-    if (job_id_index(job.id) != s->index || store_kv(s, job_record_key(&k, &job), &other) ||
+    if (job_id_index(job.id) != s->index ||
         (job.key.len > 0 && jobs_key_holder(s, change, job.key).len > 0)) {
         return error_set(e, ERR_CONFLICT, "the job's ID or key is already in use");
     }
@@ -214,7 +213,10 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
         !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
+    /* Look this up first, while it is still the newest key from the previous job's effect. */
     struct job_key k;
+    struct span owner_key = job_owner_key(&k, change.owner);
+    struct kv_node *counts = kv_find(s, owner_key);
     int rc;
     switch (f->code) {
     case JOB_ADD: rc = add_job(s, f, &change, e); break;
@@ -225,5 +227,5 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
     case JOB_RESUME: return delete_prefix(s, job_pause_key(&k, f->id2, f->id3), e);
     default: return error_set(e, ERR_BADARG, "unknown action %d for a job", f->code);
     }
-    return rc != 0 ? rc : change_counts(s, &change, e);
+    return rc != 0 ? rc : change_counts(s, owner_key, counts, &change, e);
 }

@@ -38,6 +38,9 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e);
  * updates the index of the affected events. It takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e);
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e);
+/* Sets a valid key, or deletes it if the value is empty. `old` is its current node, or NULL. */
+int change_kv(struct store *s, struct kv_node *old, struct span key, struct span value,
+              struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
 /* An effect's places, with their ticket types as name IDs. It points to the effect's own array, or

@@ -86,7 +86,7 @@ const char *job_state_name(enum job_state state)
 /* ---- Keys ---- */
 
 /* Appends text to a key, and returns the whole key. */
-static struct span append(struct job_key *k, struct span text)
+static inline struct span append(struct job_key *k, struct span text)
 {
     ASSERT(k->len + text.len <= sizeof k->text);
     if (text.len > 0) {
@@ -97,15 +97,18 @@ static struct span append(struct job_key *k, struct span text)
 }
 
 /* Starts a key with a prefix, followed by "OWNER/" and "NAME/" unless they are empty. */
-static struct span begin_key(struct job_key *k, const char *prefix, struct span owner,
-                             struct span name)
+static inline struct span begin_key(struct job_key *k, const char *prefix, struct span owner,
+                                    struct span name)
 {
     k->len = 0;
     (void)append(k, (struct span){ prefix, strlen(prefix) });
     (void)append(k, owner);
-    (void)append(k, (struct span){ "/", owner.len > 0 });
+    k->text[k->len] = '/';
+    k->len += owner.len > 0;
     (void)append(k, name);
-    return append(k, (struct span){ "/", name.len > 0 });
+    k->text[k->len] = '/';
+    k->len += name.len > 0;
+    return (struct span){ k->text, k->len };
 }
 
 /* Starts a key with the prefix that all keys in one range of a queue share. */
@@ -274,8 +277,7 @@ static bool find_in_state(const struct store *s, const struct job_queue *q, enum
 {
     struct job_key k;
     (void)begin_range(&k, q->owner, q->name, (int)state);
-    const struct kv_node *n =
-        (const struct kv_node *)(const void *)tree_find(s->kv, append(&k, id));
+    const struct kv_node *n = kv_find(s, append(&k, id));
     if (n == NULL) {
         return false;
     }

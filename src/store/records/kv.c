@@ -43,6 +43,13 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
     }
 }
 
+void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
+{
+    tree_replace(&s->kv, &from->node, &to->node);
+    s->sum += kv_hash(to) - kv_hash(from);
+    s->kv_newest = to;
+}
+
 void kv_free(struct store *s, struct kv_node *n)
 {
     if (n != NULL) {
@@ -55,14 +62,18 @@ static struct span value_of(const struct kv_node *n)
     return span_make(n->text + n->node.key.len, n->value_len);
 }
 
+struct kv_node *kv_find(const struct store *s, struct span key)
+{
+    /* Try the newest key first, because a value that was just set is often read next. */
+    if (s->kv_newest != NULL && span_eq(s->kv_newest->node.key, key)) {
+        return (struct kv_node *)(uintptr_t)s->kv_newest;
+    }
+    return (struct kv_node *)(void *)tree_find(s->kv, key);
+}
+
 bool store_kv(const struct store *s, struct span key, struct span *value)
 {
-    /* Try the newest key first, because a response often reads the value that was just set for its
-     * order. */
-    const struct kv_node *n = s->kv_newest;
-    if (n == NULL || !span_eq(n->node.key, key)) {
-        n = (const struct kv_node *)(const void *)tree_find(s->kv, key);
-    }
+    const struct kv_node *n = kv_find(s, key);
     if (n == NULL) {
         return false;
     }

@@ -113,6 +113,8 @@ struct tree_node {
 /* The key must not be in the tree yet. */
 void tree_insert(struct tree_node **root, struct tree_node *n);
 void tree_remove(struct tree_node **root, struct tree_node *n);
+/* Puts `to` in the place of `from`, which must be in the tree and have the same key. */
+void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to);
 struct tree_node *tree_find(struct tree_node *root, struct span key);
 /* tree_prefetch() loads the search paths of up to this many keys into the CPU cache. A single
  * search misses the cache at each of about twenty levels. Descending for all keys together lets

@@ -108,6 +108,17 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
     n->left = n->right = NULL;
 }
 
+void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to)
+{
+    while (*root != from) {
+        ASSERT(*root != NULL);
+        root = span_compare((*root)->key, from->key) < 0 ? &(*root)->right : &(*root)->left;
+    }
+    *to = (struct tree_node){ from->left, from->right, from->rank, from->size, to->key };
+    *root = to;
+    from->left = from->right = NULL;
+}
+
 struct tree_node *tree_find(struct tree_node *root, struct span key)
 {
     while (root != NULL) {
