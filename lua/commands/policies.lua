@@ -159,7 +159,9 @@ local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +
 local function default_files(tx)
     local former, files = {}, {}
     for old, new in pairs(require "engine.former_names") do former[new] = old end
-    for name, text in pairs(tx:policy_default()) do
+    local sources = tx:policy_default()
+    sources["plugins.lua"] = nil -- A policy cannot replace these commands, and older releases lack their modules.
+    for name, text in pairs(sources) do
         text = text:gsub('require "engine%.([%w_]+)"', function(module)
             local old = former["engine/" .. module]
             return old and ('require "%s"'):format(old:gsub("/", "."))
