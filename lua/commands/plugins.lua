@@ -74,7 +74,7 @@ local function permissions_of(manifest)
         add("reject requests to %s with the rule '%s'", table.concat(one.on, ", "), one.name)
     end
     for _, one in ipairs(manifest.commands) do
-        add("define the %s command %s (access: %s)", one.kind, one.name, one.access or "default")
+        add("define the %s command %s (access: %s)", one.kind, one.name, one.access or "client")
     end
     for _, one in ipairs(manifest.routes) do
         add("serve %s /x/%s%s (access: %s)", one.method, manifest.name, one.path, one.access)

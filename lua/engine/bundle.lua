@@ -14,7 +14,7 @@ for name in ("bit bit32 getfenv jit loadstring module newproxy ngx setfenv unpac
 end
 
 --- Standard libraries and functions that the sandbox leaves out. A library may name them, but not call them.
-local MISSING_LIBRARIES = { "coroutine", "debug", "io", "os" }
+local MISSING_LIBRARIES = { coroutine = true, debug = true, io = true, os = true }
 local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "print", "warn" }
 
 local function failing(text, ...)
@@ -41,9 +41,9 @@ local function copy_of(t)
 end
 
 --- Returns the environment of a bundle's modules.
-local function module_environment(globals, lock, loaded)
-    local own = copy_of(globals)
-    for _, name in ipairs(MISSING_LIBRARIES) do
+local function module_environment(globals, chunks, loaded, try_require)
+    local own, lock = copy_of(globals), chunks.lock
+    for name in next, MISSING_LIBRARIES do
         own[name] = lock(setmetatable({}, { __index = function(_, key)
             return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
         end }))
@@ -51,6 +51,10 @@ local function module_environment(globals, lock, loaded)
     for _, name in ipairs(MISSING_FUNCTIONS) do
         own[name] = own[name] or failing("there is no global '%s' in the sandbox", name)
     end
+    own.require = chunks.raising(function(name)
+        if MISSING_LIBRARIES[name] then return true, own[name] end
+        return try_require(name)
+    end)
     own.xpcall = late_xpcall
     own.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
         searchpath = failing "there is no package.searchpath in the sandbox" }
@@ -81,7 +85,7 @@ function M.run(options, main)
     local files, chunks, prefix = options.files, options.chunks, options.prefix or ""
     local globals = chunks.globals()
     for name, value in pairs(options.globals or {}) do globals[name] = value or nil end
-    local loaded, loading, module_env = {}, {}, nil
+    local loaded, loading, module_env, try_require = {}, {}, nil, nil
 
     -- Returns true and the module, or false and the error.
     local function load_module(name)
@@ -90,7 +94,7 @@ function M.run(options, main)
         if name:find "^usher%.." or not files[file] and name:find "^engine%." then
             return pcall(options.builtin, name)
         end
-        module_env = module_env or module_environment(globals, chunks.lock, loaded)
+        module_env = module_env or module_environment(globals, chunks, loaded, try_require)
         if files[file] then
             local compiled, chunk = pcall(chunks.compile, files[file], prefix .. file, module_env)
             if not compiled then return false, chunk end
@@ -103,7 +107,8 @@ function M.run(options, main)
         return false, ("module '%s' not found: there is no %s.lua in the bundle"):format(name, path)
     end
 
-    globals.require = chunks.raising(function(name)
+    -- Implements `require` in the form that chunks.raising expects.
+    function try_require(name)
         if type(name) ~= "string" or name == "" then return false, "require: invalid module name", true end
         if loaded[name] ~= nil then return true, loaded[name] end
         if loading[name] then return false, ("module '%s' requires itself"):format(name), true end
@@ -114,7 +119,8 @@ function M.run(options, main)
         if not ok then return false, result, type(result) == "string" and result:find "^module '" end
         if result ~= nil then loaded[name] = result elseif loaded[name] == nil then loaded[name] = true end
         return true, loaded[name]
-    end)
+    end
+    globals.require = chunks.raising(try_require)
 
     local env = chunks.lock(setmetatable(copy_of(globals), { __index = function(_, name)
         raise_unknown_global(globals, name)

@@ -90,7 +90,7 @@ local function new_tx(record)
     end
     add_data_methods(own, name, tx)
     function own.settings(_, event) return copy(tx:settings(event)) end
-    own.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = M.native.chunks.lock(record.settings) },
+    own.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = record.settings },
         { __index = function(_, key)
             error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
         end }))
