@@ -139,10 +139,10 @@ end
 
 -- Returns the text whose hash nodes compare. It includes the webhook secrets, because receivers would reject the
 -- messages of a new leader that signs with another one.
-local function shared_text(profile, quote)
+local function shared_text(profile, quote, ignored_key)
     local shared = {}
     for _, key in ipairs(keys) do
-        if key.shared then shared[#shared + 1] = key end
+        if key.shared and key[1] ~= ignored_key then shared[#shared + 1] = key end
     end
     local parts = { json_members(shared, profile, quote) }
     for _, name in ipairs(sorted_keys(profile.webhooks or {})) do
@@ -158,6 +158,7 @@ end
 ---@return table profile
 ---@return string json The profile without its secrets, for `config show`.
 ---@return string shared The settings that must be the same on all nodes, for hashing.
+---@return string shared_without_scripts The same without the list of scripts, which a node can reload.
 function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
@@ -165,7 +166,7 @@ function M.resolve(profiles, options)
     resolved.profile, resolved.file = options.profile, options.file
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
         json_members(keys, profile, quote))
-    return resolved, json, shared_text(profile, quote)
+    return resolved, json, shared_text(profile, quote), shared_text(profile, quote, "scripts")
 end
 
 return M

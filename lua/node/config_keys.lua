@@ -237,7 +237,7 @@ return {
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
             .. "and transaction commands. Every `book` and `hold` then runs its Lua, which costs about 2 µs more." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
-        reload = "`scripts reload` or SIGHUP reloads the files. A change to the list needs a restart." },
+        reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
         help = "How long a follower waits for the leader before it starts an election. The heartbeat interval is a "
             .. "tenth of it." },

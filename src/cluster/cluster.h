@@ -76,6 +76,7 @@ struct cluster_vitals {
      * bytes, with the first in its lowest bits. */
     uint64_t policy_place[POLICY_PLACE_WORDS];
     uint64_t tzdata; /* The tzdata version as text, packed like policy_place, or 0 if unknown. */
+    uint64_t scripts_hash; /* A hash of the running node scripts, or 0 if unknown. */
 };
 
 struct cluster_options {

@@ -428,6 +428,10 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     machine_vitals(&n->machine, v);
     service_vitals(n->service, v);
     v->policy_state |= scripts_plugin_flags(n->scripts);
+    v->scripts_hash = scripts_hash(n->scripts);
+    if (scripts_reloaded_profile_hash(n->scripts) != 0) {
+        v->profile_hash = scripts_reloaded_profile_hash(n->scripts);
+    }
 }
 
 /* Called while a slow policy blocks the event loop, so that the followers still hear from this

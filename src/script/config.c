@@ -151,7 +151,9 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_pushlightuserdata(L, &source->quoted);
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
-    lua_call(L, 2, 3);
+    lua_call(L, 2, 4);
+    source->out->alike_hash_without_scripts = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
+    lua_pop(L, 1);
     source->out->alike_hash = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
     buf_put(&source->out->json, lua_tostring(L, -2), lua_rawlen(L, -2));
     lua_pop(L, 2);

@@ -118,6 +118,7 @@ struct config {
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json;     /* The profile in long form, without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
+    uint64_t alike_hash_without_scripts;
 };
 
 /* The file name of the built-in profile, which is used if there is no configuration file. */

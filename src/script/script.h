@@ -41,6 +41,11 @@ uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, h
 void scripts_metrics(const struct scripts *s, struct buf *out);
 /* Connects the scripts to the service and the cluster. Call it before any task runs. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
+/* Returns a hash of the texts of the profile's scripts that are running. It is never 0. */
+uint64_t scripts_hash(const struct scripts *s);
+/* Returns the hash of the profile that the node runs since a reload changed its list of scripts, or
+ * 0 if there was no reload. */
+uint64_t scripts_reloaded_profile_hash(const struct scripts *s);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
 /* Enables mail (mail_call.h). Call it before any task runs. */

@@ -55,6 +55,8 @@ struct scripts {
     struct file_queue *out;      /* output_files.c */
     struct script_file *files;   /* files/node_scripts.c */
     size_t files_count;
+    const struct config *config; /* The profile that the node started with, or NULL. */
+    uint64_t reloaded_profile_hash;
     struct reload *reload; /* files/reload.c */
     struct session *own;   /* The session for reloads on SIGHUP, or NULL until first used. */
 

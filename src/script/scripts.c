@@ -84,6 +84,7 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->push_host = script_push_host;
     s->free_handlers = hooks_free_vm;
     s->free_plugin = plugin_instance_free;
+    s->config = o->config;
     s->plugins = plugin_host_new(s, o->config);
     s->hooks = hook_state_new();
     s->queries = queries_new(s);

@@ -278,7 +278,19 @@ local function check_files(members)
 end
 
 --- Checks whether a script on this node has failed to load or has raised errors.
-local function check_scripts()
+--- Returns two members that run different scripts, or nothing. Older nodes report no hash and are left out.
+local function members_with_different_scripts(members)
+    local first
+    for _, member in ipairs(fresh(members)) do
+        if member.vitals.scripts_hash:find "[^0]" then
+            first = first or member
+            if member.vitals.scripts_hash ~= first.vitals.scripts_hash then return first, member end
+        end
+    end
+end
+
+local function check_scripts(members)
+    local first, other = members_with_different_scripts(members)
     local failed, with_errors
     for _, script in ipairs(node.scripts()) do
         if script.state == "failed" then failed = failed or script end
@@ -287,6 +299,9 @@ local function check_scripts()
     if failed then
         return row("scripts", "error", ("%s does not load on this node: %s"):format(failed.script, failed.last_error),
             "fix it, then run `scripts reload`")
+    elseif other then
+        return row("scripts", "warn", ("%s and %s run different scripts"):format(first.address, other.address),
+            "copy the same files to each node, list them in its profile, and run `scripts reload` on it")
     elseif with_errors then
         return row("scripts", "warn", ("%s has failed %d times on this node, most recently: %s"):format(
             with_errors.script, with_errors.errors, with_errors.last_error or "see the log"),
@@ -391,7 +406,7 @@ return {
             rows[#rows + 1] = check_tzdata(members)
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)
-            rows[#rows + 1] = check_scripts()
+            rows[#rows + 1] = check_scripts(members)
             check_plugin_hosts(members, rows)
             delivery_checks.add(node, rows)
             check_migration(rows, status)

@@ -5,6 +5,11 @@ local node = ...
 local function reload(ctx)
     local done, message, code = node.reload("read")
     if not done then return nil, message .. "; the scripts keep running unchanged", code end
+    if message then
+        message = "the list of scripts is unchanged, because the profile cannot be read: " .. message
+        log.warn(message)
+        ctx:progress(message)
+    end
     while true do
         done, message, code = node.reload("step")
         if done then break end
@@ -32,8 +37,8 @@ return {
         summary = "List or reload the scripts of this node",
         example = "scripts reload",
         description = [[`list` shows the node scripts with their state and errors. `hooks` shows their hooks and timers.
-            `reload` reads all scripts from disk again and then lists them. If any script fails to load, all scripts
-            keep running unchanged.]],
+            `reload` reads the profile's list of scripts and the scripts themselves again, and then lists them. If any
+            script fails to load, all scripts keep running unchanged.]],
         args = {
             { "action", "one_of", choices = { "list", "hooks", "reload" }, default = "list", help = "what to do" },
         },

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/embed.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -23,7 +24,7 @@
 
 /* The scripts that every node loads. classic-console has the commands of the older Python
  * console. */
-static const char *const shipped_scripts[] = { "scripts/classic-console", NULL };
+static const char *const shipped_scripts[] = { "scripts/classic-console" };
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
@@ -173,18 +174,32 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
 
 /* ---- Loading at startup ---------------------------------------------------------------------- */
 
-static bool add_file(struct scripts *s, const char *path, const struct embed_file *embedded)
+struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
-    size_t bytes = (s->files_count + 1) * sizeof *s->files;
-    struct script_file *files = mem_realloc(s->files, bytes);
-    if (files == NULL) {
-        return false;
+    size_t shipped = sizeof shipped_scripts / sizeof *shipped_scripts, total = shipped;
+    while (paths != NULL && paths[total - shipped] != NULL) {
+        total++;
     }
-    s->files = files;
-    struct script_file *f = &s->files[s->files_count];
-    *f = (struct script_file){ .path = mem_strndup(path, strlen(path)), .embedded = embedded };
-    s->files_count += f->path != NULL;
-    return f->path != NULL;
+    struct script_file *files = mem_zalloc(total * sizeof *files);
+    for (size_t i = 0; files != NULL && i < total; i++) {
+        const char *path = i < shipped ? shipped_scripts[i] : paths[i - shipped];
+        files[i].embedded = i < shipped ? embed_find(path) : NULL;
+        files[i].path = mem_strndup(path, strlen(path));
+        if (files[i].path == NULL) {
+            script_files_free(files, i);
+            files = NULL;
+        }
+    }
+    *count = files != NULL ? total : 0;
+    return files;
+}
+
+void script_files_free(struct script_file *files, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        mem_free(files[i].path);
+    }
+    mem_free(files);
 }
 
 static void load_at_startup(struct scripts *s, struct script_file *file)
@@ -200,6 +215,7 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     code = code != 0 ? code : script_load_step(&l, true, &e);
     if (code == 0) {
         file->vm = l.vm;
+        file->text_hash = hash64(text.data, text.len);
         l.vm->loading = false;
         code = commands_publish(s, &e);
     }
@@ -219,16 +235,9 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
 
 int files_load(struct scripts *s, const char *const *paths, struct error *e)
 {
-    for (const char *const *name = shipped_scripts; *name != NULL; name++) {
-        const struct embed_file *f = embed_find(*name);
-        if (f != NULL && !add_file(s, *name, f)) {
-            return error_set(e, ERR_NOMEM, "out of memory");
-        }
-    }
-    for (; paths != NULL && *paths != NULL; paths++) {
-        if (!add_file(s, *paths, NULL)) {
-            return error_set(e, ERR_NOMEM, "out of memory");
-        }
+    s->files = script_files_new(paths, &s->files_count);
+    if (s->files == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
     }
     for (size_t i = 0; i < s->files_count; i++) {
         load_at_startup(s, &s->files[i]);
@@ -236,12 +245,17 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
     return 0;
 }
 
-void files_free(struct scripts *s)
+void files_free(struct scripts *s) { script_files_free(s->files, s->files_count); }
+
+uint64_t scripts_hash(const struct scripts *s)
 {
+    uint64_t hash = 0;
     for (size_t i = 0; i < s->files_count; i++) {
-        mem_free(s->files[i].path);
+        if (s->files[i].embedded == NULL && s->files[i].vm != NULL) {
+            hash = hash_mix(hash, s->files[i].text_hash);
+        }
     }
-    mem_free(s->files);
+    return hash | 1;
 }
 
 /* ---- Listing --------------------------------------------------------------------------------- */

@@ -13,9 +13,14 @@ struct script_file {
     char *path;
     const struct embed_file *embedded; /* The built-in source, or NULL for a file on disk. */
     struct vm *vm;
+    uint64_t text_hash; /* A hash of the text that `vm` runs. */
     char error[ERROR_MESSAGE_BYTES];
 };
 
+/* Returns a new array of the built-in scripts followed by `paths`, which is NULL-terminated or
+ * NULL. Nothing is loaded yet. Returns NULL if memory runs out. It may run on any thread. */
+struct script_file *script_files_new(const char *const *paths, size_t *count);
+void script_files_free(struct script_file *files, size_t count);
 int files_load(struct scripts *s, const char *const *paths, struct error *e);
 void files_free(struct scripts *s);
 void reload_free(struct scripts *s); /* No background job of the reload may be running. */

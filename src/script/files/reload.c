@@ -1,17 +1,22 @@
 /* Implements `scripts reload`.
  *
- * It reads all node scripts on a background thread and loads them in time slices while the old ones
- * keep running. The new scripts replace the old ones only if all of them load; otherwise the error
- * gives the file and line. At the swap, the events queued for an old handler move to the
- * corresponding new one, and the tasks of the old scripts are killed.
+ * It reads the list of scripts from the profile again, reads the scripts on a background thread,
+ * and loads them in time slices while the old ones keep running. The new scripts replace the old
+ * ones only if all of them load; otherwise the error gives the file and line. At the swap, the
+ * events queued for an old handler move to the corresponding new one, and the tasks of the old
+ * scripts are killed.
  *
  * Only one reload runs at a time. The command in lua/commands/node/scripts.lua drives the steps. If
  * that command is killed, the next reload starts over. */
 #define LOG_MODULE "script"
+#include <string.h>
+
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "script/config.h"
 #include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
@@ -21,10 +26,12 @@ struct reload {
     struct env_job job;
     struct env *env;
     struct await *await;
-    const struct script_file *files;
+    struct script_file *files; /* The new scripts, or the old ones after the swap. */
     size_t count, at;
-    struct buf *texts;
-    struct vm **vms;
+    struct buf *texts; /* The text of each new script. */
+    size_t texts_count;
+    uint64_t profile_hash; /* The hash to report after the swap, or 0 to keep the current one. */
+    struct error profile_error; /* Why the profile could not be read, if its code is not 0. */
     struct script_load load;
     uint64_t owner; /* ID of the task that started the reload. */
     bool busy, begun;
@@ -34,14 +41,16 @@ struct reload {
 
 static void reload_drop(struct reload *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
+    for (size_t i = 0; i < r->texts_count; i++) {
         buf_free(&r->texts[i]);
-        if (r->vms[i] != NULL) {
-            vm_retire(r->vms[i]);
+    }
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->files[i].vm != NULL) {
+            vm_retire(r->files[i].vm);
         }
     }
     mem_free(r->texts);
-    mem_free(r->vms);
+    script_files_free(r->files, r->count);
     mem_free(r);
 }
 
@@ -55,11 +64,38 @@ void reload_free(struct scripts *s)
     }
 }
 
+/* Replaces r->files with the scripts that the profile lists now. If the profile cannot be read, it
+ * keeps the list and sets r->profile_error. Runs on the background thread. */
+static void read_script_list(struct reload *r)
+{
+    const struct config *running = r->s->config;
+    struct config now;
+    if (running == NULL || running->file == NULL ||
+        config_load(running->file, running->profile, &now, &r->profile_error) != 0) {
+        return;
+    }
+    script_files_free(r->files, r->count);
+    r->files = script_files_new((const char *const *)now.scripts, &r->count);
+    /* If nothing else has changed, the node now runs the whole new profile. */
+    r->profile_hash =
+        now.alike_hash_without_scripts == running->alike_hash_without_scripts ? now.alike_hash : 0;
+    config_free(&now);
+}
+
+/* Reads the list of scripts and their texts. Runs on the background thread. */
 static void reload_run(struct env_job *job)
 {
     struct reload *r = job->arg;
+    read_script_list(r);
+    r->texts = r->files != NULL ? mem_zalloc(r->count * sizeof *r->texts) : NULL;
+    if (r->texts == NULL) {
+        r->code = error_set(&r->error, ERR_NOMEM, "out of memory");
+        return;
+    }
+    r->texts_count = r->count;
     for (size_t i = 0; i < r->count && r->code == 0; i++) {
         r->code = script_read(r->env, &r->files[i], &r->texts[i], &r->error);
+        r->files[i].text_hash = hash64(r->texts[i].data, r->texts[i].len);
     }
 }
 
@@ -85,6 +121,8 @@ static int push_outcome(lua_State *L, int code, const struct error *e)
     return 3;
 }
 
+/* Resumes the task after the files were read. Returns true to Lua, followed by a message if the
+ * profile could not be read, or nil, message, code. */
 static int read_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -94,6 +132,12 @@ static int read_done(lua_State *L, int status, lua_KContext context)
     int code = a->code;
     t->await = NULL;
     await_free(a);
+    const struct reload *r = t->vm->scripts->reload;
+    if (code == 0 && r->profile_error.code != 0) {
+        lua_pushboolean(L, 1);
+        lua_pushstring(L, r->profile_error.message);
+        return 2;
+    }
     return push_outcome(L, code, &e);
 }
 
@@ -107,6 +151,20 @@ static bool task_exists(const struct scripts *s, uint64_t id)
     return false;
 }
 
+/* Returns a new array with the same paths as the running scripts, or NULL if memory runs out. */
+static struct script_file *copy_script_list(const struct scripts *s, size_t *count)
+{
+    const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths), **next = paths;
+    for (size_t i = 0; paths != NULL && i < s->files_count; i++) {
+        if (s->files[i].embedded == NULL) {
+            *next++ = s->files[i].path;
+        }
+    }
+    struct script_file *files = paths != NULL ? script_files_new(paths, count) : NULL;
+    mem_free((void *)paths);
+    return files;
+}
+
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
 {
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
@@ -115,23 +173,13 @@ static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
     reload_free(s);
     struct reload *r = mem_zalloc(sizeof *r);
     struct await *a = await_new(t);
-    struct buf *texts = mem_zalloc((s->files_count + 1) * sizeof *texts);
-    struct vm **vms = mem_zalloc((s->files_count + 1) * sizeof(struct vm *));
-    if (r == NULL || a == NULL || texts == NULL || vms == NULL) {
+    if (r == NULL || a == NULL) {
         mem_free(r);
         mem_free(a);
-        mem_free(texts);
-        mem_free(vms);
         return luaL_error(L, "out of memory");
     }
-    *r = (struct reload){ .s = s,
-                          .env = s->env,
-                          .await = a,
-                          .files = s->files,
-                          .count = s->files_count,
-                          .texts = texts,
-                          .vms = vms,
-                          .owner = t->id };
+    *r = (struct reload){ .s = s, .env = s->env, .await = a, .owner = t->id };
+    r->files = copy_script_list(s, &r->count);
     r->job = (struct env_job){ .run = reload_run, .done = reload_read, .arg = r };
     r->busy = true;
     s->reload = r;
@@ -154,9 +202,9 @@ static int reload_step(lua_State *L, struct scripts *s)
     if (!r->begun) {
         const struct buf *text = &r->texts[r->at];
         r->begun = true;
-        code = script_load_begin(s, &s->files[r->at],
+        code = script_load_begin(s, &r->files[r->at],
                                  span_make((const char *)text->data, text->len), &r->load, &e);
-        r->vms[r->at] = r->load.vm;
+        r->files[r->at].vm = r->load.vm;
     }
     code = code != 0 ? code : script_load_step(&r->load, false, &e);
     if (code != 0) {
@@ -172,15 +220,48 @@ static int reload_step(lua_State *L, struct scripts *s)
     return 1;
 }
 
-static void retire_old(struct scripts *s, struct vm *old, struct vm *new_vm)
+/* Stops an old script. Its queued events go to the new script with the same path, if there is one.
+ */
+static void retire_old(struct scripts *s, struct script_file *old)
 {
-    hooks_move(old, new_vm);
-    vm_retire(old);
+    for (size_t i = 0; i < s->files_count; i++) {
+        if (strcmp(s->files[i].path, old->path) == 0) {
+            hooks_move(old->vm, s->files[i].vm);
+            break;
+        }
+    }
+    vm_retire(old->vm);
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
-        if (t->vm == old) {
+        if (t->vm == old->vm) {
             task_kill(t, "its script was reloaded");
         }
     }
+    old->vm = NULL;
+}
+
+/* Marks scripts as loading, which keeps their commands and handlers inactive, or clears that mark.
+ */
+static void set_loading(struct script_file *files, size_t count, bool loading)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (files[i].vm != NULL) {
+            files[i].vm->loading = loading;
+        }
+    }
+}
+
+/* Exchanges the running scripts with those of the reload, and registers the commands. */
+static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e)
+{
+    struct script_file *files = s->files;
+    size_t count = s->files_count;
+    s->files = r->files;
+    s->files_count = r->count;
+    r->files = files;
+    r->count = count;
+    set_loading(r->files, r->count, true);
+    set_loading(s->files, s->files_count, false);
+    return commands_publish(s, e);
 }
 
 /* Replaces the old scripts with the new ones, and restores the old ones if the new commands cannot
@@ -190,41 +271,27 @@ static int reload_swap(lua_State *L, struct scripts *s)
     struct reload *r = s->reload;
     struct error e;
     error_clear(&e);
-    for (size_t i = 0; i < r->count; i++) {
-        struct vm *old = s->files[i].vm;
-        s->files[i].vm = r->vms[i];
-        s->files[i].vm->loading = false;
-        r->vms[i] = old; /* The old state is retired below. */
-        if (old != NULL) {
-            old->loading = true;
-        }
-    }
-    int code = commands_publish(s, &e);
-    for (size_t i = 0; i < r->count; i++) {
-        if (code != 0) { /* Roll back to the old state. */
-            struct vm *good = r->vms[i];
-            r->vms[i] = s->files[i].vm;
-            r->vms[i]->loading = true;
-            s->files[i].vm = good;
-            if (good != NULL) {
-                good->loading = false;
-            }
-            continue;
-        }
-        s->files[i].error[0] = 0;
-        hooks_activate(s->files[i].vm);
-        if (r->vms[i] != NULL) {
-            retire_old(s, r->vms[i], s->files[i].vm);
-            r->vms[i] = NULL;
-        }
-    }
+    int code = exchange_scripts(s, r, &e);
     if (code != 0) {
-        (void)commands_publish(s, NULL);
+        (void)exchange_scripts(s, r, NULL);
+    } else {
+        for (size_t i = 0; i < s->files_count; i++) {
+            hooks_activate(s->files[i].vm);
+        }
+        for (size_t i = 0; i < r->count; i++) {
+            if (r->files[i].vm != NULL) {
+                retire_old(s, &r->files[i]);
+            }
+        }
+        s->reloaded_profile_hash =
+            r->profile_hash != 0 ? r->profile_hash : s->reloaded_profile_hash;
     }
     s->reload = NULL;
     reload_drop(r);
     return push_outcome(L, code, &e);
 }
+
+uint64_t scripts_reloaded_profile_hash(const struct scripts *s) { return s->reloaded_profile_hash; }
 
 static void ignore_output(void *arg, const char *kind, struct span text, struct span columns)
 {
