@@ -89,11 +89,10 @@ describe("a guest at a follower", function()
     end)
 
     it("reaches a plugin's command, but never at the route of a built-in one", function()
-        c:must(1, "install-plugin", plugin_cluster.bundle([[
-            return plugin { name = "early", version = "1",
-            summary = "Greets", commands = {
-                command { name = "a-greeting", guest = {}, run = function() return { message = "hello" } end },
-                command { name = "a-hold", guest = { route = "hold" }, run = function() return {} end } } }]], "1"), "--yes")
+        local source = [[return plugin { name = "early", version = "1", summary = "Greets", commands = {
+            command { name = "a-greeting", guest = {}, run = function() return { message = "hello" } end },
+            command { name = "a-hold", guest = { route = "hold" }, run = function() return {} end } } }]]
+        c:must(1, "install-plugin", plugin_cluster.bundle(source, "1"), "--yes")
         process.wait_for("the follower has the plugin", 20, function() return guest().post("a-greeting", {}) == 200 end)
         assert.equal("held", select(2, guest().post("hold", { event = "1", seats = { "A4" } })).status)
     end)
