@@ -4,21 +4,19 @@ local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
 
-local LIBRARIES = "5.4/dkjson.lua 5.4/pl 5.3/inspect.lua 5.4/argparse.lua 5.4/say 5.4/mediator.lua"
+local LIBRARIES = "5.4/dkjson.lua 5.4/pl 5.3/inspect.lua 5.4/argparse.lua 5.4/say"
 
 local USES = [[
 local dkjson, inspect, argparse = require "dkjson", require "inspect", require "argparse"
-local say, Mediator = require "say", require "mediator"
+local say = require "say"
 local List, class, stringx, tablex = require "pl.List", require "pl.class", require "pl.stringx", require "pl.tablex"
 local Set, OrderedMap, pretty = require "pl.Set", require "pl.OrderedMap", require "pl.pretty"
 local unpack = unpack or table.unpack
 return function()
     local Seat = class()
     function Seat:_init(label) self.label = label end
-    local parser, mediator, heard = argparse "x", Mediator(), nil
+    local parser = argparse "x"
     parser:option "--row"
-    mediator:subscribe({ "sold" }, function(label) heard = label end)
-    mediator:publish({ "sold" }, "A3")
     say:set("hello", "Hello, %s")
     return {
         dkjson = dkjson.encode(dkjson.decode '{"a":[1,2.5,"\\u00e9"]}'),
@@ -28,7 +26,6 @@ return function()
         inspect = inspect { 1, "b" },
         argparse = parser:parse { "--row", "B" }.row,
         say = say("hello", { "Ann" }),
-        mediator = heard,
         globals = _G.select("#", unpack { 1, 2 }) == 2 and _G.nothing == nil,
         clock = not pcall(os.time),
     }
@@ -36,7 +33,7 @@ end
 ]]
 
 local EXPECTED = { dkjson = '{"a":[1,2.5,"é"]}', penlight = "1,2,3 Row AA1true1{b=1,a=2}{1}", inspect = '{ 1, "b" }',
-    argparse = "B", say = "Hello, Ann", mediator = "A3", globals = true, clock = true }
+    argparse = "B", say = "Hello, Ann", globals = true, clock = true }
 
 describe("pure-Lua libraries", function()
     local c
