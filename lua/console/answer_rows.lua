@@ -64,7 +64,7 @@ end
 
 -- These columns come first, in this order.
 local FIRST = { "command", "was", "now", "order", "event", "rule", "id", "address", "name", "status", "role",
-    "leader", "customer", "chart", "seats", "expires_at", "price", "currency" }
+    "leader", "customer", "chart", "seats", "expires_at", "price", "paid", "balance", "refund_owed", "currency" }
 
 --- Removes the `more` marker from a truncated list. Returns the rows, and the command that continues the list or nil.
 local function rest_of(rows)

@@ -183,7 +183,12 @@ function Seat:next(step, across) end
 ---@field tickets Ticket[] One ticket for each seat and standing place. It is empty unless the order is booked and the
 --- cluster has feature level 3. The codes are secrets, so never pass them to `tx:emit` or return them to other users.
 ---@field booked_at integer|nil The time when the order was booked.
----@field refunds Refund[] The refunds made for this order.
+---@field refunds Refund[] The amount that each cancellation of a booking returns to the customer.
+---@field paid integer The payments, less all refunds that are owed or made.
+---@field balance integer The amount that the customer still has to pay. In a hook, a negative balance is the amount
+--- that will be refunded after the hook.
+---@field refunded integer The refunds that have been made.
+---@field refund_owed integer The refunds that are owed and have not been made.
 ---@field seats Place[] The order's seats and standing places.
 ---@field lines OrderLine[] The lines of the order's bill.
 ---@field price integer The total price.
@@ -385,8 +390,7 @@ function Tx:take(t) end
 
 --- Turns a hold into a booking.
 ---@param order Order The hold.
----@param options? { metadata?: string, rules?: boolean } `metadata` replaces the order's metadata with this JSON
---- text. `rules = false` bypasses the rules.
+---@param options? ConfirmOptions The new metadata and the payment details.
 ---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
@@ -401,8 +405,39 @@ function Tx:extend(order, until_ms, options) end
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean } `refund_fees` also refunds the
+--- non-refundable charges. `owed` records the refund as owed even if the order was paid elsewhere. With `force`, a hook
+--- cannot reject the change.
 ---@return Order order The order after the change.
-function Tx:finish(order, how, seats) end
+function Tx:finish(order, how, seats, options) end
+
+--- Records a payment. Any amount beyond the balance is owed back as a refund. It needs feature level 3.
+---@param order Order The order, which may have any status.
+---@param payment { method: string, amount?: integer, reference?: string } The amount defaults to the balance. A
+--- repeated method and reference record nothing.
+---@return Order order The order after the payment.
+---@return LedgerEntry entry The payment.
+function Tx:pay(order, payment) end
+
+--- Records a refund, with one entry for each payment that it returns. It fails with `CONFLICT` if the payments do not
+--- cover the amount. It needs feature level 3.
+---@param order Order|string The order, or the ID of an order that has been deleted.
+---@param options? RefundOptions The amount and further details.
+---@return Order|nil order The order after the refund, or nil if it has been deleted.
+---@return LedgerEntry entry The last entry that was written.
+function Tx:refund(order, options) end
+
+--- Returns an order's ledger entries, oldest first.
+---@param order Order|string The order, or the ID of an order that has been deleted.
+---@return LedgerEntry[] entries The entries.
+function Tx:ledger(order) end
+
+--- Returns the ledger entries of all orders, in the order in which they were recorded.
+---@param filter { from?: integer, to?: integer, owed?: boolean, after?: integer, limit?: integer } The same filters as
+--- in the `ledger` command.
+---@return LedgerEntry[] entries At most `limit` entries, which is 100 by default.
+---@return integer? after If there are more entries, the `after` of the next page.
+function Tx:ledger_page(filter) end
 
 --- Moves an order to other places. The rules evaluate the move, and the order is priced again.
 ---@param order Order The order.
@@ -431,8 +466,8 @@ function Tx:swap(one, seats, other, other_seats, options) end
 ---@return Order order The order after the transfer.
 function Tx:give(order, customer, options) end
 
---- Moves some of an order's places into a new order, without freeing them in between. Both orders are priced again.
---- The rules for the verb `split` evaluate the request.
+--- Moves some of an order's places into a new order, without freeing them in between. The price and the payments are
+--- divided, and the parts of a hold are then priced again. The rules for the verb `split` evaluate the request.
 ---@param order Order The order to split.
 ---@param seats SeatLike[] The places for the new order.
 ---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
@@ -663,6 +698,40 @@ function Tx:seats_view(event, full, own) end
 ---@field overbook? boolean Whether an area may exceed its capacity.
 ---@field late? Order An expired hold to confirm. Its seats must be free, their events must be open, and the rules must
 --- allow the request.
+---@field method? string How the booking was paid, such as `"cash"`. Without it and `unpaid`, a guest's booking is
+--- unpaid, and any other counts as paid elsewhere.
+---@field reference? string The provider's ID of the payment, or a receipt number. It needs `method`.
+---@field unpaid? boolean Whether the booking has an open balance.
+---@field price? integer For an import, the total price. It replaces the policy's prices and charges, and is divided
+--- evenly among the tickets.
+---@field booked_at? integer For an import, the original time of the booking and its payment.
+
+--- The options of `tx:confirm`.
+---@class ConfirmOptions
+---@field metadata? string JSON text that replaces the order's metadata.
+---@field rules? boolean False bypasses the rules.
+---@field method? string How the balance was paid, as in `tx:take`.
+---@field reference? string The provider's ID of the payment, or a receipt number.
+---@field unpaid? boolean Whether the balance stays open.
+
+--- The options of `tx:refund`.
+---@class RefundOptions
+---@field amount? integer The amount. The default is the amount that is owed.
+---@field method? string How the money was returned. The default is the method of the payment.
+---@field reference? string The provider's ID of the refund. A repeated reference records nothing.
+---@field payment? integer The ledger entry of the payment to return. By default, newer payments are returned first.
+---@field owed? boolean Whether the refund is only owed and has not been made yet.
+
+--- An entry of the ledger. It has all fields of the [response](responses.md#ledgerentry) with this name.
+---@class LedgerEntry
+---@field entry integer The entry's number.
+---@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in" What the entry records.
+---@field amount integer The amount paid, refunded or transferred.
+---@field method? string The payment method.
+---@field reference? string The provider's ID of the payment or refund.
+---@field payment? integer For a refund or transfer, the entry of the payment that it returns or moves.
+---@field payment_reference? string The reference of that payment.
+---@field already? boolean True if `tx:pay` or `tx:refund` found this earlier entry with the same reference.
 
 --- The argument of `tx:best`.
 ---@class BestOptions
@@ -779,6 +848,8 @@ function Tx:seats_view(event, full, own) end
 ---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
 ---@field split? OrderHook Runs when an order is split. `other` is the new order.
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
+---@field pay? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a payment is recorded.
+---@field refund? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a refund is recorded as owed or as made.
 ---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
 ---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
 --- own data, and returns true if there was any.

@@ -45,8 +45,10 @@ describe("/openapi.json", function()
     setup(function()
         local port = cluster.free_port(3)
         web, receiver = curl.new(port), shop.start()
+        local events = [[events = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served",
+            "event", "admitted", "payment", "refund_owed", "refund" }]]
         c = cluster.new { n = 1,
-            profile = ('web = { listen = "localhost:%d" }, %s'):format(port, shop.profile(receiver.port)) }
+            profile = ('web = { listen = "localhost:%d" }, %s'):format(port, shop.profile(receiver.port, events)) }
         c:must(1, "deploy-policy", POLICY)
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":12}]')
         document = select(2, web:get(1, "/openapi.json"))
@@ -187,6 +189,13 @@ describe("/openapi.json", function()
         run("move", { order = ann, seats = { "A1", "A2" } })
         run("give", { order = ann, customer = "cleo" })
         run("explain", { order = ann })
+        local gus = run("book", { event = "1", customer = "gus", seats = { "A11" }, set_price = 900,
+            unpaid = true }).order
+        run("pay", { order = gus, method = "card", reference = "r1" })
+        run("cancel", { order = gus })
+        run("refund", { order = gus })
+        run("ledger", { order = gus })
+        run("ledger", { limit = 1 })
         run("orders", { limit = 1 })
         run("seats", { event = "1", customer = "cleo" })
         local blocking = take("hold", "dora", { "A4..A9" })

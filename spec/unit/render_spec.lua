@@ -475,3 +475,13 @@ describe("line editing help", function()
         assert.equal("Ö", (assist.tab({ from = 0, items = { { text = "Ö1" }, { text = "Ö2" } } }, "", "80")))
     end)
 end)
+
+it("shows an order's payments in a table only if they differ from the usual", function()
+    local order = { order = "7H2K", status = "booked", price = 900, paid = 900, balance = 0 }
+    for _, value in ipairs { order, { order } } do
+        order.paid, order.balance = 900, 0
+        assert.falsy(draw(value):find "balance")
+        order.paid, order.balance = 400, 500
+        assert.truthy(draw(value):find "balance")
+    end
+end)

@@ -500,24 +500,26 @@ static void test_usages(void **state)
         ("add-event ID CHART|PLAN|@FILE [--attributes J] [--rules R] [--currency C] [--hall NAME] "
          "[--sheet NAME] [--columns ROLES]"),
         ("best EVENT[,EVENT...] CUSTOMER COUNT [N=TYPE...] [--category C] [--ttl D] [--book] "
-         "[--split] "
-         "[--code C]... [--metadata J]"),
+         "[--split] [--code C]... [--metadata J] [--answers J] [--method M] [--reference R] "
+         "[--unpaid]"),
         "block EVENT SEAT... [--reason T]",
-        "book EVENT CUSTOMER SEAT... [--code C]... [--metadata J]",
+        ("book EVENT CUSTOMER SEAT... [--code C]... [--metadata J] [--answers J] [--method M] "
+         "[--reference R] [--unpaid] [--set-price P] [--booked-at T]"),
         "cancel ORDER [SEAT...]",
         "cancel-seat EVENT SEAT [--customer C]",
         "chart CHART [--form json|csv|ranges]",
         "charts [--after CHART]",
         "close-event EVENT",
-        "confirm ORDER [ORDER...] [--code C]... [--metadata J] [--merge J] [--price P]",
+        ("confirm ORDER [ORDER...] [--code C]... [--metadata J] [--answers J] [--merge J] [--price "
+         "P] [--method M] [--reference R] [--unpaid]"),
         "event EVENT",
         "events [--after EVENT]",
         "explain ORDER",
-        "extend ORDER [--ttl D]",
+        "extend ORDER [--ttl D] [--until T]",
         "forget CUSTOMER",
         "get KEY",
         "give ORDER CUSTOMER [--code C]...",
-        "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J]",
+        "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J] [--answers J]",
         "keys [PREFIX] [--after KEY]",
         "move ORDER FROM TO... [--code C]...",
         "my-orders CUSTOMER [--event E] [--status S] [--since T] [--limit N] [--after ORDER]",
