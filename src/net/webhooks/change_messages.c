@@ -328,12 +328,12 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     while (reader_left(&r) > 0) {
         emit_check_in(&t, reader_bytes(&r));
     }
+    for (uint32_t i = 0; i < t.ledger_count; i++) {
+        emit_ledger_entry(&t, t.ledger_first + i);
+    }
     reader_init(&r, t.removed.data, t.removed.len);
     while (reader_left(&r) > 0) {
         emit_event(&t, reader_bytes(&r));
-    }
-    for (uint32_t i = 0; i < t.ledger_count; i++) {
-        emit_ledger_entry(&t, t.ledger_first + i);
     }
     bool whole = acts_free(&t.acts);
     t.failed = t.failed || t.removed.failed || t.offers.failed || t.check_ins.failed ||
