@@ -24,6 +24,7 @@ nav:
           - guides/guests.md
           - guides/box-office.md
           - guides/tickets.md
+          - guides/reports.md
           - guides/going-online.md
       - Write policies:
           - guides/write-policy.md
