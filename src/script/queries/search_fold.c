@@ -117,12 +117,16 @@ static void continue_word(struct word_writer *w)
     }
 }
 
+static bool is_letter_or_digit(int c)
+{
+    return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9');
+}
+
 static void put_ascii(struct word_writer *w, int c)
 {
-    int lower = c >= 'A' && c <= 'Z' ? c | 0x20 : c;
-    if ((lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9')) {
+    if (is_letter_or_digit(c)) {
         continue_word(w);
-        buf_put_u8(w->out, (uint8_t)lower);
+        buf_put_u8(w->out, (uint8_t)(c | 0x20));
     } else if (c != '\'' && c != '`') {
         w->in_word = false;
     }
@@ -210,16 +214,36 @@ static size_t put_next(struct word_writer *w, struct span text)
     return (size_t)bytes;
 }
 
+/* Appends the ASCII letters and digits at the start of `text`, and returns how many there are. Most
+ * text takes this path, which checks the buffer's capacity only once. */
+static size_t put_ascii_run(struct buf *out, struct span text)
+{
+    if (!buf_reserve(out, text.len)) {
+        return text.len;
+    }
+    uint8_t *to = out->data + out->len;
+    size_t count = 0;
+    for (; count < text.len && is_letter_or_digit((uint8_t)text.data[count]); count++) {
+        to[count] = (uint8_t)text.data[count] | 0x20; /* Digits already have this bit. */
+    }
+    out->len += count;
+    return count;
+}
+
 void search_fold(struct span text, struct buf *out)
 {
     struct word_writer w = { out, false };
     for (size_t at = 0; at < text.len;) {
-        int c = (uint8_t)text.data[at];
-        if (c < 0x80 && (w.in_word || (c | 0x20) != label_prefix[0])) {
+        struct span rest = span_make(text.data + at, text.len - at);
+        int c = (uint8_t)rest.data[0];
+        if (c >= 0x80 || (!w.in_word && (c | 0x20) == label_prefix[0])) {
+            at += put_next(&w, rest);
+        } else if (is_letter_or_digit(c)) {
+            continue_word(&w);
+            at += put_ascii_run(out, rest);
+        } else {
             put_ascii(&w, c);
             at++;
-        } else {
-            at += put_next(&w, span_make(text.data + at, text.len - at));
         }
     }
 }

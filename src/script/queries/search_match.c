@@ -18,6 +18,10 @@
 #define PHONE_DIGITS_MIN  4
 /* Two numbers that share this many last digits can differ in their country or trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
+/* A term requires at least four bits, so that about 1% of other orders become candidates. A label
+ * is an alternative for every term, so it needs more. */
+#define BITS_PER_SEQUENCE 2
+#define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
 
 /* ---- Signatures ---- */
@@ -32,27 +36,26 @@ static void set_bits(struct search_signature *sig, uint64_t hash, int count)
     }
 }
 
-static void sign_sequence(struct search_signature *sig, uint64_t bytes)
+static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits)
 {
     uint64_t hash = bytes * 0x9e3779b97f4a7c15ull;
-    set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, 2);
+    set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, bits);
 }
 
-/* Signs the first byte of each word, and every three-byte sequence within a word. The space before
- * a word counts as part of it. */
+/* Signs the first byte of each word, and every three-byte sequence within a line. */
 static void sign_words(struct search_signature *sig, struct span text)
 {
     const uint8_t *p = (const uint8_t *)text.data;
     for (size_t i = 0; i + 1 < text.len; i++) {
-        if (p[i] == '\n' || p[i + 1] <= ' ') {
+        if (p[i] == '\n' || p[i + 1] == '\n') {
             continue;
         }
         uint64_t pair = (uint64_t)p[i] << 8 | p[i + 1];
         if (p[i] == ' ') {
-            sign_sequence(sig, pair);
+            sign_sequence(sig, pair, BITS_PER_INITIAL);
         }
-        if (i + 2 < text.len && p[i + 2] > ' ') {
-            sign_sequence(sig, pair << 8 | p[i + 2]);
+        if (i + 2 < text.len && p[i + 2] != '\n') {
+            sign_sequence(sig, pair << 8 | p[i + 2], BITS_PER_SEQUENCE);
         }
     }
 }

@@ -19,7 +19,7 @@
 
 #define SEARCH_QUERY_BYTES_MAX 256 /* Enough for the longest valid email address. */
 #define SEARCH_TERMS_MAX       12
-/* A typical order sets about a quarter of these bits. */
+/* A typical order sets about a third of these bits. */
 #define SIGNATURE_BITS         512
 
 struct search_signature {
