@@ -1,6 +1,7 @@
 --- The commands `takings` and `sales`, as JSON and as CSV.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
+local manual = require "spec.support.manual"
 local process = require "spec.support.process"
 
 local POLICY = [[return policy { name = "priced",
@@ -136,4 +137,8 @@ describe("a report", function()
             assert.equal("BADARG", message and message:match "%u+", table.concat(words, " "))
         end
     end)
+end)
+
+describe("the guide to reports", function()
+    it("has examples that behave as shown", function() assert.equal(6, manual.follow "docs/guides/reports.md") end)
 end)

@@ -485,7 +485,7 @@ false there is no time zone `Europe/Nowhere`
             pipe:close()
             assert.truthy(text:find("^event,status,free,held,booked,blocked,orders,revenue,currency,revenue_decimal\n"),
                 text)
-            assert.truthy(text:find("\nr,open,4,0,2,0,1,13000,EUR\n", 1, true), text)
+            assert.truthy(text:find("\nr,open,4,0,2,0,1,13000,EUR,130.00\n", 1, true), text)
         end)
 
         it("mirror every change into a file on each node", function()

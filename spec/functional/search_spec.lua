@@ -74,7 +74,7 @@ describe("search", function()
         local jar = c.dir .. "/jar"
         web:get(leader, "/", "-c", jar)
         local status, booked = web:post(leader, "/shop/book", { event = "e6", seats = { "A18" },
-            contact = { name = "Łucja Gość", email = "lucja@example.org" } }, "-b", jar)
+            contact = { name = "Łucja Gość", email = "lucja@example.org", consent = true } }, "-b", jar)
         assert.equal(200, status, json.encode(booked))
         for _, text in ipairs { "gosc lucja", "lucja@example.org" } do
             local rows = c:must(leader, "search", text)
@@ -109,7 +109,16 @@ describe("search", function()
     it("finds the orders of a removed event", function()
         book("e5", "late", "A17", { name = "Lars Late" })
         c:must(leader, "remove-event", "e5", "--cancel-orders")
-        assert.equal("late", found "lars")
+        assert.equal("late", found "lars a17")
+    end)
+
+    it("finds contact details that a policy stores, and yields its name to the policy's own command", function()
+        c:must(leader, "deploy-policy", [[return policy { commands = { command { name = "search",
+            args = { { "order", "order" } },
+            run = function(tx, req) return tx:set_contact(req.order, { phone = "+48 555 777 999" }) end } } }]])
+        finally(function() c:must(leader, "deploy-policy", "return policy {}") end)
+        c:must(leader, "search", order.c4)
+        assert.equal("c4", customers(c:must(leader, "usher:search", "555777999")))
     end)
 
     it("rejects invalid requests", function()
