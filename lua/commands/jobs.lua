@@ -170,7 +170,9 @@ local function repeat_job(tx, job, delay)
         tx:job_change(job.queue, "drop", job.id)
         tx:job_add(job.queue, job.data, { delay = delay, key = job.key, attempts = job.attempts })
     end)
-    if not ok then tx:job_fail(job.queue, job.id, type(problem) == "table" and problem.message or problem) end
+    if not ok and job.state ~= "dead" then
+        tx:job_fail(job.queue, job.id, type(problem) == "table" and problem.message or problem)
+    end
 end
 
 --- Records one outcome. Returns false if it is stale, because the job is gone or that attempt is already recorded.

@@ -64,6 +64,10 @@ local LAYOUTS = {
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },
     questions = { layout("name type per label help required default choices min max", "per") },
     ["guest-forms"] = { layout "route title text button done contact values fields" },
+    jobs = { layout("queue state waiting failing dead due_at bytes error", "waiting"),
+        layout("id queue name state due_at failed_at failures attempts error key data index"),
+        layout "action changed next already index" },
+    enqueue = { layout("id queue already index", "queue") },
     whoami = { layout "name access roles" },
     commands = { layout("name access aliases args example group kind read summary usage description response errors"
         .. " since console_only guest") },

@@ -263,11 +263,20 @@ local function without_prices(rows, columns)
     return names
 end
 
+--- Returns the columns for a list from the command `jobs`, or nil for any other list.
+local function job_columns(context, rows)
+    local first = context.command == "jobs" and rows[1]
+    if not (first and first.queue and first.state) then return nil end
+    return first.id and { "id", "queue", "failures", "due_at", "failed_at", "error" }
+        or { "queue", "state", "waiting", "failing", "dead", "due_at", "error" }
+end
+
 --- Formats a list of objects. A truncated list is followed by the command that continues it.
 local function list_table(context, rows, columns)
     local rest, legend
     rows, rest = answer_rows.rest_of(rows)
     rows = with_event(rows)
+    columns = columns and #columns > 0 and columns or job_columns(context, rows)
     rows, columns = flat(rows, columns_of(rows, columns))
     if not context.piped then
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))

@@ -12,6 +12,7 @@ local PAGES = {
     { "guides/plugins", 8, manual.CINEMA },
     { "guides/write-plugin", 4, manual.CINEMA },
     { "guides/guests", 2, manual.CINEMA },
+    { "guides/jobs", 5, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },
     { "guides/scripts", 2, manual.CINEMA },

@@ -128,6 +128,21 @@ describe("jobs on a cluster", function()
         received("new-name", 1)
     end)
 
+    it("of a disabled plugin wait until it is enabled", function()
+        local source = ([[return plugin { name = "crm", needs = { http = true },
+            jobs = { sync = function(_, job) assert(http { url = "%s/sync", body = { id = job.id } }) end } }]])
+        c:must(1, "install-plugin", json.encode { ["plugin.lua"] = source:format(server.url) }, "--yes")
+        c:must(1, "change-plugin", "crm", "disable")
+        local id = c:must(1, "enqueue", "crm/sync").id
+        c:must(1, "enqueue", "post", "1")
+        received("post", 1)
+        wait_for_warning(c:leader(), "crm/sync has no handler")
+        assert.same({ 1, 0 }, { #server.requests, c:must(1, "jobs", "show", id).failures })
+        c:must(1, "change-plugin", "crm", "enable")
+        assert.equal(id, received("sync", 1)[1].id)
+        wait_until_empty()
+    end)
+
     it("reject a second handler for the same name", function()
         files.write(dir .. "/jobs.lua", SCRIPT:format(server.url) .. 'on_job("post", print)')
         local _, message = c:call(1, "scripts", "reload")

@@ -241,6 +241,18 @@ describe("jobs", function()
         run "book 1 ann A1"
     end)
 
+    it("of a plugin that floods its queue are stopped, and disabling it restores selling", function()
+        house:install [[return plugin { name = "flood", hooks = { booked = function(tx)
+            while true do tx:enqueue("again") end
+        end } }]]
+        local _, rejection = house:run "book 1 ann A1"
+        assert.equal("LIMIT", rejection.code)
+        assert.matches("flood/again: a transaction can enqueue at most 1000 jobs", rejection.message)
+        run "change-plugin flood disable"
+        run "book 1 ann A1"
+        assert.same({ ["policy/notify"] = { 1, 0, 0 } }, counts())
+    end)
+
     it("are limited to 64 names per owner at a time", function()
         for i = 1, 64 do run("add " .. ("n"):rep(62) .. i) end
         assert.equal("LIMIT", code "add another")

@@ -21,11 +21,12 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define SOON_MS  1    /* The delay of the pass that follows a commit or an outcome. */
-#define BATCH_MS 5    /* How long an outcome waits for others. */
-#define PAUSE_MS 20   /* The delay while a new leader is not ready. */
-#define IDLE_MS  1000 /* The longest delay, after which new handlers and clock steps are noticed.  \
-                       */
+#define SOON_MS  1  /* The delay of the pass that follows a commit or an outcome. */
+#define BATCH_MS 5  /* How long an outcome waits for others. */
+#define PAUSE_MS 20 /* The delay while a new leader is not ready. */
+#define IDLE_MS                                                                                    \
+    1000 /* The longest delay, after which new handlers and clock steps are noticed.               \
+          */
 
 enum attempt_state { ATTEMPT_RUNNING, ATTEMPT_FINISHED, ATTEMPT_SENT };
 
@@ -54,6 +55,7 @@ struct job_runner {
     struct request request;
     struct span argv[2];
     struct buf batch;
+    size_t batch_max; /* The most outcomes in a request. It shrinks while requests fail. */
     uint64_t succeeded, failed;
     struct log_limit failure_log_limit;
 };
@@ -116,6 +118,8 @@ static void on_recorded(struct request *request, const struct answer *response)
     struct job_runner *r = request->arg;
     bool again = response->code != 0 && r->leads;
     r->sending = false;
+    /* Repeating jobs with large data can make a full batch exceed the budget of a transaction. */
+    r->batch_max = again ? (r->batch_max + 3) / 4 : JOBS_UNRECORDED_MAX;
     if (!again) {
         free_attempts_in(r, ATTEMPT_SENT);
     } else if (log_allowed(&r->failure_log_limit, mono_ms(r), IDLE_MS)) {
@@ -127,16 +131,19 @@ static void on_recorded(struct request *request, const struct answer *response)
     schedule_pass(r);
 }
 
-/* Sends all outcomes that have not committed as one request. */
+/* Sends the outcomes that have not committed as one request. */
 static void send_outcomes(void *arg)
 {
     struct job_runner *r = arg;
+    size_t count = 0;
     r->send_scheduled = false;
     buf_clear(&r->batch);
     buf_put_u8(&r->batch, '[');
     for (struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
         if (a->state != ATTEMPT_RUNNING) {
-            a->state = ATTEMPT_SENT;
+            a->state = ++count <= r->batch_max ? ATTEMPT_SENT : ATTEMPT_FINISHED;
+        }
+        if (a->state == ATTEMPT_SENT) {
             json_put_comma(&r->batch);
             buf_put(&r->batch, a->outcome.data, a->outcome.len);
         }
@@ -446,7 +453,7 @@ void job_runner_metrics(const struct job_runner *r, struct buf *out)
 struct job_runner *job_runner_new(const struct job_runner_options *o)
 {
     struct job_runner *r = mem_must_alloc(sizeof *r);
-    *r = (struct job_runner){ .o = *o };
+    *r = (struct job_runner){ .o = *o, .batch_max = JOBS_UNRECORDED_MAX };
     r->pass_timer = o->env->ops->timer_new(o->env, run_pass, r);
     r->send_timer = o->env->ops->timer_new(o->env, send_outcomes, r);
     ASSERT(r->pass_timer != NULL && r->send_timer != NULL);

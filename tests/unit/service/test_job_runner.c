@@ -18,6 +18,7 @@ static struct fixture {
     struct ask ask;
     struct start starts[STARTS_MAX];
     size_t count;
+    size_t request_bytes_max; /* Larger lists of outcomes are rejected, unless this is 0. */
 } f;
 
 static void *find_handler(void *arg, const struct job_queue *q)
@@ -58,6 +59,16 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
     }
 }
 
+static void submit_unless_large(struct service *s, struct request *r)
+{
+    const struct error e = { .code = ERR_LIMIT, .message = "too much work" };
+    if (f.request_bytes_max > 0 && r->argv[1].len > f.request_bytes_max) {
+        r->cb(r, &(struct answer){ .code = e.code, .error = &e });
+    } else {
+        service_submit(s, r);
+    }
+}
+
 static int set_up(void **state)
 {
     static const struct job_executor executor = { find_handler, start_job, cancel_job };
@@ -73,6 +84,7 @@ static int set_up(void **state)
                                     .arg = &f,
                                     .timeout_ms = JOB_TIMEOUT_MS };
     service_sink(f.leader->service, &o.sink);
+    o.sink.submit = submit_unless_large;
     service_listen(f.leader->service, &events, NULL);
     f.runner = job_runner_new(&o);
     job_runner_role(f.runner, ROLE_LEADER);
@@ -209,6 +221,20 @@ static void test_unrecorded_outcomes_are_bounded(void **state)
     assert_int_equal(f.count, 300);
 }
 
+/* A request with many outcomes may be too much for one transaction, so it must not just repeat. */
+static void test_rejected_batch_is_split(void **state)
+{
+    (void)state;
+    enqueue("a/x", 20);
+    f.request_bytes_max = 400;
+    for (int i = 0; i < 10; i++) {
+        finish_running();
+    }
+    sim_run(f.world->sim, 30000);
+    assert_int_equal(f.count, 20);
+    assert_false(jobs_exist(cluster_store(f.leader->cluster)));
+}
+
 static void test_wrong_clock_starts_nothing(void **state)
 {
     (void)state;
@@ -237,8 +263,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_job_waits_for_its_commit),        TEST(test_hanging_job_times_out_and_is_retried),
         TEST(test_busy_owners_do_not_block_others), TEST(test_outcomes_are_batched),
-        TEST(test_unrecorded_outcomes_are_bounded), TEST(test_wrong_clock_starts_nothing),
-        TEST(test_former_leader_stops_its_jobs),
+        TEST(test_unrecorded_outcomes_are_bounded), TEST(test_rejected_batch_is_split),
+        TEST(test_wrong_clock_starts_nothing),      TEST(test_former_leader_stops_its_jobs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
