@@ -48,6 +48,7 @@ nav:
           - guides/http.md
           - guides/redis-clients.md
           - guides/webhooks.md
+          - guides/jobs.md
           - guides/embed.md
       - Operate a cluster:
           - guides/install.md
