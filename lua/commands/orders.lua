@@ -124,8 +124,8 @@ return {
             days, or as long as the profile's `keep_ended` specifies.]],
         args = { ORDER },
         errors = { NOTFOUND = "The order does not exist." },
-        -- Anyone who has an order's URL sees these fields. Only its owner sees the others.
         guest = { route = false, args = { "order" },
+            -- Anyone who has an order's URL sees these fields. Only its owner sees the others.
             public_fields = { "order", "status", "expires_at", "seats", "lines", "price", "currency", "index" } },
         run = function(_, req) return req.order end,
     },

@@ -150,8 +150,9 @@ local function version_details(tx, version, extra)
     return version_response(tx, version, extra)
 end
 
--- Releases before 0.3.0 reject these keys of a definition, so copies leave them out.
-local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{}," }
+-- Releases before 0.3.0 reject these keys of a definition, so copies leave them out. Guests keep their access to a copy
+--- without `guest`.
+local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{}," }
 
 -- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a
 -- node that has not been upgraded yet, so it requires our modules by the names that every release knows. A file

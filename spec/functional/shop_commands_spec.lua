@@ -60,7 +60,8 @@ describe("a guest at a follower", function()
         assert.equal(400, (ann.post("wish", { text = "x", staff = true })))
         assert.equal(400, (ann.post("wish", { more = "bob" }))) -- Without `text`, "bob" would become the customer.
         assert.equal(405, (ann.get "wish"))
-        assert.equal(404, (ann.get "questions"))
+        assert.equal("pay", select(2, ann.get "questions?event=1")[1].name) -- Not the policy's own `questions`.
+        assert.equal(404, (ann.post("usher:extend", { order = order.order })))
         assert.equal(404, (ann.post("usher:cancel", { order = order.order })))
     end)
 

@@ -50,17 +50,23 @@ static const struct command_def *find_declared(const struct registry *registry, 
     return found;
 }
 
-/* Returns the guest command at this path, or NULL. /shop/usher:NAME leads to a new built-in command
- * even if a user's command has taken its name. The shop's original commands cannot be reached that
- * way, so that guests never bypass a policy's copy of them. */
+/* Returns the guest command at this path, or NULL. A new built-in command whose name a user's
+ * command has taken stays at /shop/usher:NAME, and at /shop/NAME unless that route is declared. The
+ * shop's original commands cannot be reached that way, so that guests never bypass a policy's copy.
+ */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
     struct span route = span_make(path.data + skip, path.len - skip);
-    if (memchr(route.data, ':', route.len) == NULL) {
-        return find_declared(registry, route);
+    bool qualified = memchr(route.data, ':', route.len) != NULL;
+    const struct command_def *def = qualified ? NULL : find_declared(registry, route);
+    char name[NAME_BYTES_MAX];
+    if (def != NULL || route.len >= sizeof name - strlen(COMMAND_QUALIFIER)) {
+        return def;
     }
-    const struct command_def *def = registry_find(registry, route);
+    (void)snprintf(name, sizeof name, "%s%.*s", qualified ? "" : COMMAND_QUALIFIER,
+                   SPAN_ARG(route));
+    def = registry_find(registry, span_of(name));
     bool reachable = def != NULL && def->guest != NULL && def->guest->route != NULL &&
                      def->since != NULL && !guest_declaration_is_inherited(def->since);
     return reachable ? def : NULL;
