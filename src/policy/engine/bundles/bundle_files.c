@@ -326,7 +326,9 @@ int plugin_files_read(const char *path, struct buf *bundle, struct error *e)
         return ERR_BADARG;
     }
     int code = add_folder(&f, "", 0, e);
-    if (code == 0) {
+    if (code == 0 && f.count == 0) {
+        code = error_set(e, ERR_BADARG, "%s is not a file", main_file);
+    } else if (code == 0) {
         code = make_bundle(&f, bundle, e);
     }
     files_free(&f);
