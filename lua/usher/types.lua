@@ -234,6 +234,8 @@ function Seat:next(step, across) end
 --- The current transaction. Commands, rules, price functions and hooks read and change the state through it. Rules
 --- and price functions may only read.
 ---@class Tx
+---@field plugin? { name: string, settings: table } In a plugin, its name and its settings. A plugin's `tx` has its own
+--- key-value data, and only the changing methods that the plugin [declares](../guides/write-plugin.md#permissions).
 ---@field now integer The time of the log entry. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
@@ -833,6 +835,30 @@ function Tx:seats_view(event, full, own) end
 ---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
+--- The argument of `plugin`, which `plugin.lua` returns. See [Write a plugin](../guides/write-plugin.md).
+---@class PluginSpec
+---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
+---@field version? string The version to show to operators. Usher does not interpret it.
+---@field summary? string What the plugin does, in one line.
+---@field settings? table<string, PluginSetting> The settings that operators can change with `plugin set`.
+---@field secrets? string[] The names of the secrets that each node's profile must provide.
+---@field needs? PluginNeeds The permissions that the plugin asks for.
+---@field hooks? Hooks Functions that run when orders change, after those of the policy.
+---@field rules? (Rule|function)[] Rules for all events, which run after those of the policy.
+---@field commands? table[] Commands made with `command`. They are transactions unless they have `kind = "node"`.
+---@field jobs? table<string, function> The handlers of the plugin's jobs, by name.
+---@field timers? table Functions that the leader runs periodically.
+---@field routes? table[] The HTTP routes below `/x/NAME/`.
+---@field questions? table[] Questions for buyers, which follow those of the policy.
+---@field page? table Additions to the shop and the staff page.
+
+--- The permissions that a plugin asks for. `plugin install` shows them to the operator.
+---@class PluginNeeds
+---@field tx? string[] The changing methods of `tx` that its hooks and transaction commands use, such as `"finish"`.
+---@field commands? string[] The commands that its jobs, timers, routes and node commands call.
+---@field http? boolean Whether it sends HTTP requests.
+---@field mail? boolean Whether it sends mail.
+
 --- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
 --- and `gone` lists the places that it lost. If the function fails, the command is rejected.
 ---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
@@ -841,6 +867,7 @@ function Tx:seats_view(event, full, own) end
 ---@class Hooks
 ---@field take? OrderHook Runs when an order is created.
 ---@field confirm? OrderHook Runs when a hold becomes a booking.
+---@field booked? fun(tx: Tx, order: Order) Runs after `take` or `confirm` if the order is now booked.
 ---@field reseat? OrderHook Runs when an order moves to other places.
 ---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
 --- hook receives that order. `other` is the hold that remains, or nil if all of it was released.

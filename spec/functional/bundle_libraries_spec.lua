@@ -19,7 +19,7 @@ return function()
     parser:option "--row"
     say:set("hello", "Hello, %s")
     return {
-        dkjson = dkjson.encode(dkjson.decode '{"a":[1,2.5,"\\u00e9"]}'),
+        dkjson = dkjson.encode((dkjson.decode '{"a":[1,2.5,"\\u00e9"]}')),
         penlight = List { 3, 1, 2 }:sort():join "," .. stringx.title " row a" .. Seat("A1").label
             .. tostring(tablex.deepcompare({ { 1 } }, { { 1 } })) .. #(Set { 1, 2 } * Set { 2 })
             .. tostring(OrderedMap { { b = 1 }, { a = 2 } }) .. pretty.write({ 1 }, ""),
