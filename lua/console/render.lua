@@ -174,10 +174,29 @@ local function is_table(value)
     return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
 end
 
+--- Returns whether an order's `paid` and `balance` tell more than its status and price do.
+local function has_payment_news(order)
+    if not (order.order and order.status and order.balance) then return true end
+    if order.status == "held" then return order.paid ~= 0 end
+    return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
+end
+
+--- Removes the columns `paid` and `balance` unless a row needs them or they are `wanted`.
+local function without_plain_payments(rows, columns, wanted)
+    for _, row in ipairs(rows) do
+        if has_payment_news(row) or #(wanted or {}) > 0 then return columns end
+    end
+    local names = {}
+    for _, name in ipairs(columns) do
+        if name ~= "paid" and name ~= "balance" then names[#names + 1] = name end
+    end
+    return names
+end
+
 local function pairs_table(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
-    for _, list in ipairs { wanted, columns_of({ value }) } do -- wanted columns first
+    for _, list in ipairs { wanted, without_plain_payments({ value }, columns_of({ value })) } do -- wanted columns first
         for _, name in ipairs(list) do
             if not seen[name] and value[name] ~= nil then columns[#columns + 1] = name end
             seen[name] = true
@@ -277,7 +296,7 @@ local function list_table(context, rows, columns)
     rows, rest = answer_rows.rest_of(rows)
     rows = with_event(rows)
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
-    rows, columns = flat(rows, columns_of(rows, columns))
+    rows, columns = flat(rows, without_plain_payments(rows, columns_of(rows, columns), columns))
     if not context.piped then
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
