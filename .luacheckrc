@@ -10,7 +10,9 @@ files["lua/commands/*.lua"] = { std = "lua54", read_globals = vm }
 files["lua/usher/*.lua"] = { read_globals = vm }
 files["lua/engine"] = { read_globals = vm }
 files["lua/usher/rules/*.lua"] = { read_globals = vm }
-files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail" } }
+files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail",
+    "now", "time", "date", "sleep", "log" } }
+files["lua/usher/payments"] = { read_globals = { "json" } }
 files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }

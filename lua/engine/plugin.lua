@@ -144,7 +144,7 @@ local function unchanged(section) return section end
 ---@type table<string, fun(section: table): table>
 local SECTIONS = {
     settings = settings.schema,
-    secrets = function(list) return name_list("secrets", list, "^%a[%w_]*$") end,
+    secrets = function(list) return name_list("secrets", list, "^%a[%w_]*%??$") end,
     needs = read_needs,
     hooks = read_hooks,
     rules = read_rules,

@@ -98,15 +98,17 @@ local function if_declared(state, services, name)
     end
 end
 
---- Returns ctx.secrets, in which reading an absent secret is an error, and the names of those that are missing.
+--- Returns ctx.secrets, in which reading an absent required secret is an error, and the names of the missing ones.
 local function new_secrets(definition, services)
     local secrets, declared, missing = {}, {}, {}
-    for _, name in ipairs(definition.secrets) do
-        secrets[name], declared[name] = services.secrets[name], true
-        if not secrets[name] then missing[#missing + 1] = name end
+    for _, declaration in ipairs(definition.secrets) do
+        local name, suffix = declaration:match "^([^?]+)(.?)$"
+        secrets[name], declared[name] = services.secrets[name], suffix == "?" and "optional" or "required"
+        if not secrets[name] and suffix == "" then missing[#missing + 1] = name end
     end
     return setmetatable(secrets, {
         __index = function(_, name)
+            if declared[name] == "optional" then return nil end
             error(declared[name]
                 and ("this node lacks the secret `%s`; set plugins.%s.secrets.%s in its profile")
                     :format(name, definition.name, name)
@@ -151,10 +153,11 @@ end
 function M.load(installed, services)
     -- Nothing is permitted until the definition has been read.
     local state, log = { name = installed.name, callable = {}, needs = {} }, new_log(services)
+    local commands_of_plugin = new_usher(state, services)
     local definition = plugin_loader.load {
         name = installed.name, files = installed.files, chunks = services.chunks, builtin = services.require,
         globals = {
-            usher = new_usher(state, services), http = if_declared(state, services, "http"),
+            usher = commands_of_plugin, http = if_declared(state, services, "http"),
             mail = if_declared(state, services, "mail"), log = log, print = log.info,
             now = services.now, sleep = services.sleep, time = services.time, date = services.date,
         },
@@ -164,7 +167,7 @@ function M.load(installed, services)
 
     local secrets, missing = new_secrets(definition, services)
     local ctx = { name = installed.name, settings = installed.settings, secrets = secrets, log = log,
-        site = services.site }
+        site = services.site, usher = commands_of_plugin, now = services.now }
     add_storage(ctx, installed.name, services)
 
     local routes, commands = definition.routes, {}

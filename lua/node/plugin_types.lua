@@ -13,6 +13,8 @@
 ---@field secrets table<string, Secret> The declared secrets. Reading one that this node lacks raises an error.
 ---@field log table The functions `debug`, `info`, `warn` and `error`, which write to the node's log.
 ---@field site? string The profile's `web.url`.
+---@field usher table The plugin's `usher` table, for built-in libraries, which do not see the plugin's globals.
+---@field now fun(): integer The plugin's `now` function, for the same purpose.
 local PluginContext = {}
 
 --- Adds a job to the plugin's own queue.

@@ -38,6 +38,18 @@ object("ReceivedPayment", "The money that a provider received.", {
 
 alias("PaymentAttempts", "(PaymentAttempt|More)[]", "A list of payment attempts.")
 
+object("PaymentDifference", "A payment on which the ledger and a provider disagree.", {
+    { "provider", "string", "The provider's name." },
+    { "reference", "string", "The provider's ID of the payment." },
+    { "difference", "'not in the ledger'|'not at the provider'|'different currency'|'different amount'|"
+        .. "'different refunds'", "What differs." },
+    { "at_provider", "money", "The amount received or refunded according to the provider." },
+    { "in_ledger", "money", "The same amount according to the ledger." },
+    { "currency", "string", "The ISO 4217 code." },
+    { "payment?", "string", "The ID of the payment attempt, if Usher knows it." },
+    { "order?", "string", "The attempt's first order." },
+})
+
 object("FailedCancellation", "An order that could not be cancelled, for example because a `refund` hook failed.", {
     { "order", "string", "The order's ID." },
     { "error", "string", "The error message." },

@@ -1,0 +1,50 @@
+--- The command `reconcile`, which asks the plugin of each payment provider to compare the ledger with its records.
+
+local PERIOD_DEFAULT_MS = 30 * 86400000
+
+--- Returns the names of the enabled plugins that can be reconciled.
+local function provider_names()
+    local names = {}
+    for _, one in ipairs(assert(usher.call "usher:commands")) do
+        names[#names + 1] = one.name:match "^(.+)%-reconcile$"
+    end
+    return names
+end
+
+local function reconcile(ctx, req)
+    local names, rows = req.provider and { req.provider } or provider_names(), json.list()
+    local from, to = req.from or (req.to or now()) - PERIOD_DEFAULT_MS, req.to or now()
+    if #names == 0 then return nil, "no enabled plugin can be reconciled", "NOTFOUND", "see `usher plugin list`" end
+    if from >= to then return nil, "--from must be before --to", "BADARG" end
+    for _, name in ipairs(names) do
+        local result, message, code = usher.call(name .. "-reconcile", { from, to, record = req.record })
+        if not result then return nil, ("cannot reconcile %s: %s"):format(name, message), code end
+        ctx:progress(("%s: compared %d payments, and %d differ"):format(name, result.compared, #result.differences))
+        table.move(result.differences, 1, #result.differences, #rows + 1, rows)
+    end
+    return rows, { columns = { "provider", "reference", "difference", "at_provider", "in_ledger", "currency", "order",
+        "payment" } }
+end
+
+return {
+    command {
+        name = "reconcile", kind = "node", group = "orders", access = "operator",
+        since = "0.3.0", response = "PaymentDifference[]",
+        summary = "Compare the ledger with the payment providers' records",
+        example = "reconcile",
+        description = [[Lists every payment whose amount, currency or refunds differ between the ledger and a provider,
+            or that only one of them has. An empty list means that they agree. A payment or refund that is in progress
+            can appear as a difference until the plugin next polls it.]],
+        args = { { "provider", "string", optional = true, help = "the provider's plugin; defaults to all of them" } },
+        options = {
+            { "from", "time", meta = "T", help = "the start of the period; defaults to 30 days before its end" },
+            { "to", "time", meta = "T", help = "the end of the period; defaults to now" },
+            { "record", "bool", help = "first record the payments, refunds and chargebacks that the ledger lacks" },
+        },
+        errors = {
+            BADARG = "The period is empty.",
+            NOTFOUND = "No enabled plugin can be reconciled, or the named one cannot.",
+        },
+        run = reconcile,
+    },
+}

@@ -1,0 +1,115 @@
+-- Takes payments with Mollie's hosted checkout. See docs/guides/online-payments.md.
+local money = require "usher.money"
+local url = require "usher.url"
+
+-- ---- Requests ----
+
+--- Sends a request and returns the decoded response. Raises an error unless it succeeded.
+local function request(ctx, method, path, body, idempotency_key)
+    local response = assert(http { method = method, url = ctx.settings.api .. path, body = body,
+        headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Idempotency-Key"] = idempotency_key } })
+    local is_json, decoded = pcall(json.decode, response.body)
+    if response.status < 300 and is_json then return decoded end
+    local reason = is_json and type(decoded) == "table" and decoded.detail or "no details"
+    error(("Mollie responded to %s %s with status %d: %s"):format(method, path, response.status, reason), 0)
+end
+
+--- Calls `visit` for each object of a list, newest first, until it returns false.
+local function each(ctx, path, visit)
+    local query = "limit=250"
+    while query do
+        local page = request(ctx, "GET", path .. "?" .. query)
+        for _, object in ipairs(page._embedded[path:match "%a+$"]) do
+            if visit(object) == false then return end
+        end
+        query = page._links.next and page._links.next.href:match "%?(.*)"
+    end
+end
+
+local function path_of(reference) return "/v2/payments/" .. url.encode(reference) end
+
+local function to_mollie(amount, currency) return { currency = currency, value = money.decimal(amount, currency) } end
+
+local function from_mollie(amount) return amount and assert(money.parse(amount.value, amount.currency)) or 0 end
+
+--- Returns a field of an object's metadata, which other programs may have set to any JSON value.
+local function metadata_field(object, name) return type(object.metadata) == "table" and object.metadata[name] or nil end
+
+-- ---- Payments ----
+
+local function start(ctx, attempt, checkout)
+    local payment = request(ctx, "POST", "/v2/payments", {
+        amount = to_mollie(attempt.amount, attempt.currency), description = checkout.description,
+        redirectUrl = checkout.return_url, webhookUrl = ctx.settings.webhooks and checkout.webhook_url or nil,
+        metadata = { usher_payment = attempt.payment },
+    }, attempt.payment)
+    return { reference = payment.id, url = payment._links.checkout.href,
+        expires_at = payment.expiresAt and time(payment.expiresAt) }
+end
+
+local STATUSES = { paid = "paid", expired = "expired", failed = "failed", canceled = "failed" }
+
+local function fetch(ctx, attempt)
+    local payment = request(ctx, "GET", path_of(attempt.reference))
+    return { status = STATUSES[payment.status] or "open", amount = from_mollie(payment.amount),
+        currency = payment.amount.currency, expires_at = payment.expiresAt and time(payment.expiresAt) }
+end
+
+--- Cancels a payment. Mollie allows that only for some methods, and otherwise responds with an error.
+local function cancel(ctx, attempt) request(ctx, "DELETE", path_of(attempt.reference)) end
+
+local function each_payment(ctx, from, visit)
+    each(ctx, "/v2/payments", function(payment)
+        if time(payment.createdAt) // 1000 < from // 1000 then return false end
+        local attempt = metadata_field(payment, "usher_payment")
+        if payment.status ~= "paid" or not attempt then return true end
+        visit { reference = payment.id, attempt = attempt, amount = from_mollie(payment.amount),
+            currency = payment.amount.currency,
+            has_returns = from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0 }
+        return true
+    end)
+end
+
+-- ---- Refunds and chargebacks ----
+
+local REFUND_STATUSES = { refunded = "made", failed = "failed", canceled = "failed" }
+
+local function describe_refund(refund)
+    return { reference = refund.id, amount = from_mollie(refund.amount),
+        status = REFUND_STATUSES[refund.status] or "pending", key = metadata_field(refund, "usher_refund") }
+end
+
+--- Starts a refund. Mollie rejects a second refund of the same amount with 409 for a while, and the job then retries.
+local function refund(ctx, wanted)
+    return describe_refund(request(ctx, "POST", path_of(wanted.reference) .. "/refunds",
+        { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
+        wanted.idempotency_key))
+end
+
+local function refunds(ctx, reference)
+    local list = {}
+    each(ctx, path_of(reference) .. "/refunds", function(one) list[#list + 1] = describe_refund(one) end)
+    return list
+end
+
+local function chargebacks(ctx, reference)
+    local list = {}
+    each(ctx, path_of(reference) .. "/chargebacks", function(one)
+        list[#list + 1] = { reference = one.id, amount = math.abs(from_mollie(one.amount)),
+            status = one.reversedAt and "failed" or "made" }
+    end)
+    return list
+end
+
+return plugin(require("usher.payments").definition {
+    name = "mollie", version = "1.0", summary = "Takes payments with Mollie", label = "Pay online", http = true,
+    settings = {
+        api = { "url", default = "https://api.mollie.com", help = "the address of Mollie's API" },
+        webhooks = { "bool", default = true, help = "whether Mollie can reach the shop; if not, Usher only polls" },
+    },
+    secrets = { "key" },
+    start = start, fetch = fetch, cancel = cancel,
+    -- The webhook is not signed. That is safe because it only names a payment, which is then fetched.
+    webhook = function(_, req) return req.form.id end,
+    refund = refund, refunds = refunds, chargebacks = chargebacks, each_payment = each_payment,
+})

@@ -1,0 +1,159 @@
+-- Takes payments with Stripe Checkout. See docs/guides/online-payments.md.
+local crypto = require "usher.crypto"
+local url = require "usher.url"
+
+local API_VERSION = "2025-03-31.basil" -- Every request names it, so the account's default version does not matter.
+local TOLERANCE_SECONDS = 300
+local SESSION_MS = 35 * 60000 -- Stripe requires at least 30 minutes.
+
+-- ---- Requests ----
+
+--- Sends a request and returns the decoded response. Raises an error unless it succeeded.
+local function request(ctx, method, path, fields, idempotency_key)
+    local query = url.query(fields or {})
+    local response = assert(http {
+        method = method, body = method == "POST" and query or nil,
+        url = ctx.settings.api .. path .. (method == "GET" and query ~= "" and "?" .. query or ""),
+        headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Stripe-Version"] = API_VERSION,
+            ["Content-Type"] = "application/x-www-form-urlencoded", ["Idempotency-Key"] = idempotency_key },
+    })
+    local is_json, body = pcall(json.decode, response.body)
+    if response.status == 200 and is_json then return body end
+    local reason = is_json and type(body) == "table" and (body.error or {}).message or "no details"
+    error(("Stripe responded to %s %s with status %d: %s"):format(method, path, response.status, reason), 0)
+end
+
+--- Calls `visit` for each object of a list, on all of its pages.
+local function each(ctx, path, filter, visit)
+    filter.limit = 100
+    repeat
+        local page = request(ctx, "GET", path, filter)
+        for _, object in ipairs(page.data) do
+            visit(object)
+            filter.starting_after = object.id
+        end
+    until not page.has_more
+end
+
+-- ---- Amounts ----
+
+-- Stripe's unit differs from that of ISO 4217 for these currencies. Each pair is a multiplier and a divisor.
+local SCALES = { ISK = { 100, 1 }, UGX = { 100, 1 }, MGA = { 1, 100 } }
+
+local function to_stripe(amount, currency)
+    local scale = SCALES[currency] or { 1, 1 }
+    if amount * scale[1] % scale[2] ~= 0 then error("Stripe accepts only whole amounts of " .. currency, 0) end
+    return amount * scale[1] // scale[2]
+end
+
+local function from_stripe(amount, currency)
+    local scale = SCALES[currency:upper()] or { 1, 1 }
+    return amount * scale[2] // scale[1]
+end
+
+-- ---- Payments ----
+
+local function start(ctx, attempt, checkout)
+    local session = request(ctx, "POST", "/v1/checkout/sessions", {
+        mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
+        success_url = checkout.return_url, cancel_url = checkout.return_url, expires_at = attempt.expires_at // 1000,
+        -- Stripe allows no negative lines, so discounts and fees are all in one total.
+        line_items = { { quantity = 1, price_data = { currency = attempt.currency:lower(),
+            unit_amount = to_stripe(attempt.amount, attempt.currency),
+                product_data = { name = checkout.description } } } },
+        payment_intent_data = { description = checkout.description, metadata = { usher_payment = attempt.payment } },
+    }, attempt.payment)
+    return { reference = session.id, url = session.url }
+end
+
+local function fetch(ctx, attempt)
+    local session = request(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
+        { expand = { "payment_intent" } })
+    local intent = session.payment_intent or {}
+    if session.payment_status == "paid" then
+        return { status = "paid", reference = intent.id, currency = session.currency:upper(),
+            amount = from_stripe(session.amount_total, session.currency) }
+    end
+    if session.status == "expired" then return { status = "expired" } end
+    -- A bank debit completes the session first, and succeeds or fails days later.
+    local has_failed = intent.status == "requires_payment_method" or intent.status == "canceled"
+    return { status = session.status == "complete" and has_failed and "failed" or "open" }
+end
+
+local function cancel(ctx, attempt)
+    request(ctx, "POST", "/v1/checkout/sessions/" .. url.encode(attempt.reference) .. "/expire")
+end
+
+local function each_payment(ctx, from, visit)
+    each(ctx, "/v1/charges", { created = { gte = from // 1000 } }, function(charge)
+        local attempt = (charge.metadata or {}).usher_payment
+        if charge.status ~= "succeeded" or not attempt then return end
+        visit { reference = charge.payment_intent, attempt = attempt, currency = charge.currency:upper(),
+            amount = from_stripe(charge.amount, charge.currency), has_returns = charge.amount_refunded > 0
+                or charge.disputed }
+    end)
+end
+
+-- ---- Refunds and disputes ----
+
+local REFUND_STATUSES = { succeeded = "made", failed = "failed", canceled = "failed" }
+
+local function describe_refund(refund)
+    return { reference = refund.id, amount = from_stripe(refund.amount, refund.currency),
+        status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund }
+end
+
+local function refund(ctx, wanted)
+    return describe_refund(request(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
+        amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
+        wanted.idempotency_key))
+end
+
+local function refunds(ctx, reference)
+    local list = {}
+    each(ctx, "/v1/refunds", { payment_intent = reference }, function(one) list[#list + 1] = describe_refund(one) end)
+    return list
+end
+
+-- Stripe withdraws the money when a dispute opens. Other statuses are inquiries, which move no money.
+local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed" }
+
+local function chargebacks(ctx, reference)
+    local list = {}
+    each(ctx, "/v1/disputes", { payment_intent = reference }, function(dispute)
+        list[#list + 1] = { reference = dispute.id, amount = from_stripe(dispute.amount, dispute.currency),
+            status = DISPUTE_STATUSES[dispute.status] or "pending" }
+    end)
+    return list
+end
+
+-- ---- Webhooks ----
+
+--- Returns whether the header Stripe-Signature is recent and matches the body. While a secret is being rolled, the
+--- header has several signatures.
+local function is_signed(secret, req)
+    local header = "," .. (req.headers["stripe-signature"] or "")
+    local seconds = header:match ",%s*t=(%d+)"
+    if not seconds or math.abs(now() // 1000 - tonumber(seconds)) > TOLERANCE_SECONDS then return false end
+    local expected = crypto.hex(crypto.hmac_sha256(secret, seconds .. "." .. req.body))
+    for signature in header:gmatch ",%s*v1=(%x+)" do
+        if crypto.equal(signature, expected) then return true end
+    end
+    return false
+end
+
+--- Reads only IDs from an event, because its other fields depend on the API version of the webhook endpoint.
+local function webhook(ctx, req)
+    if not ctx.secrets.webhook_secret or not is_signed(ctx.secrets.webhook_secret, req) then return false end
+    local object = ((req.json or {}).data or {}).object or {}
+    return object.object == "checkout.session" and object.id or object.payment_intent
+end
+
+return plugin(require("usher.payments").definition {
+    name = "stripe", version = "1.0", summary = "Takes payments with Stripe Checkout", label = "Card", http = true,
+    settings = { api = { "url", default = "https://api.stripe.com", help = "the address of Stripe's API" } },
+    secrets = { "key", "webhook_secret?" },
+    ttl = function() return SESSION_MS end,
+    start = start, fetch = fetch, cancel = cancel, webhook = webhook,
+    refund = refund, refunds = refunds, chargebacks = chargebacks, each_payment = each_payment,
+})

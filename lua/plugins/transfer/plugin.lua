@@ -1,0 +1,59 @@
+-- Lets buyers pay by bank transfer until a deadline. Staff record the money with `transfer-received` when it arrives.
+-- See docs/guides/online-payments.md.
+local money = require "usher.money"
+
+--- Returns a creditor reference (ISO 11649) for an attempt. Its check digits let banks catch a typing error.
+local function creditor_reference(attempt_id)
+    local body, remainder = attempt_id:sub(-12), 0
+    for char in (body .. "RF00"):gmatch "." do
+        local value = tonumber(char, 36)
+        remainder = (remainder * (value < 10 and 10 or 100) + value) % 97
+    end
+    return ("RF%02d%s"):format(98 - remainder, body)
+end
+
+local function start(ctx, attempt, checkout)
+    if checkout.starts_at and checkout.starts_at < attempt.expires_at then
+        return nil, "the event is too soon for a bank transfer; please choose another way to pay"
+    end
+    local reference, account = creditor_reference(attempt.payment), ctx.settings
+    return { reference = reference, instructions = { holder = account.holder, iban = account.iban, bic = account.bic,
+        reference = reference, amount = attempt.amount, currency = attempt.currency, ["until"] = attempt.expires_at } }
+end
+
+local function fetch(_, attempt)
+    return { status = attempt.status == "open" and attempt.expires_at > now() and "open" or "expired" }
+end
+
+--- Settles the attempt that has the reference on a bank statement. A late transfer still books seats that are free.
+local function record_transfer(_, req)
+    local attempt, message, code = usher.payment { (req.reference:upper():gsub("%s", "")), provider = "transfer" }
+    if not attempt then return nil, message, code end
+    local amount, problem = money.parse(req.amount, attempt.currency)
+    if not amount then return nil, problem, "BADARG" end
+    return usher.settle { attempt.payment, amount, attempt.currency }
+end
+
+return plugin(require("usher.payments").definition {
+    name = "transfer", version = "1.0", summary = "Takes payments by bank transfer", label = "Bank transfer",
+    settings = {
+        holder = { "string", help = "the name of the account's holder" },
+        iban = { "string", help = "the account's IBAN" },
+        bic = { "string", optional = true, help = "the bank's BIC" },
+        deadline = { "duration", default = "7d", help = "how long the seats are held, at most 30 days" },
+        poll = { "duration", default = "1h", help = "how often to check whether the deadline has passed" },
+    },
+    ttl = function(ctx) return ctx.settings.deadline end,
+    start = start, fetch = fetch,
+    commands = {
+        command {
+            name = "transfer-received", kind = "node", group = "orders", access = "operator",
+            summary = "Record a bank transfer from the account's statement", example = "transfer-received RF18X7 35.00",
+            args = {
+                { "reference", "string", help = "the reference on the statement" },
+                { "amount", "string", help = "the amount as on the statement, such as 35.00" },
+            },
+            run = record_transfer,
+        },
+    },
+})

@@ -1,0 +1,135 @@
+--- The module `usher.payments` turns a description of a payment provider into a plugin. The plugin has the shop's
+--- routes, the webhook, polling, refunds and reconciliation, so a provider only translates between Usher and its API.
+--- [Add a payment provider](../guides/write-provider.md) is the guide.
+---
+---     return plugin(require("usher.payments").definition {
+---         name = "acme", label = "Card", start = function(ctx, attempt, checkout) ... end, fetch = ...
+---     })
+local checkout = require "usher.payments.checkout"
+local deny = require("engine.policy").deny
+local reconcile = require "usher.payments.reconcile"
+local refunds = require "usher.payments.refunds"
+local sync = require "usher.payments.sync"
+
+local M = {}
+
+--- A payment provider. Its functions run in the plugin's script VM, and receive the plugin's `ctx`. A function that
+--- cannot reach the provider must raise an error. Usher then retries, and never assumes an outcome.
+---@class PaymentProvider
+---@field name string The plugin's name, which is also the payment method in the ledger.
+---@field label string The default name of the payment method in the shop.
+---@field version? string The plugin's version.
+---@field summary? string The plugin's summary.
+---@field settings? table Further settings of the plugin.
+---@field secrets? string[] The plugin's secrets.
+---@field http? boolean Whether the plugin sends requests.
+---@field routes? table[] Further routes.
+---@field commands? table[] Further commands.
+---@field ttl? fun(ctx: table): integer Returns how long the buyer has to pay, in milliseconds. The default is 30
+--- minutes.
+---@field start fun(ctx: table, attempt: table, checkout: CheckoutDetails): StartedCheckout Creates the checkout.
+---@field fetch fun(ctx: table, attempt: table): ProviderStatus Returns the current state of an attempt.
+---@field cancel? fun(ctx: table, attempt: table) Closes the checkout, if the provider allows that.
+---@field webhook? fun(ctx: table, req: table): string|false|nil Returns the reference of the checkout or payment that a
+--- webhook is about. It returns false if the request is not authentic, and nil if the event does not matter.
+---@field refund? fun(ctx: table, refund: RefundRequest): ProviderReturn Starts a refund. Without this function, refunds
+--- stay owed until staff record them.
+---@field refunds? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's refunds. `refund` requires it.
+---@field chargebacks? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's chargebacks.
+---@field each_payment? fun(ctx: table, from: integer, visit: fun(payment: ProviderPayment)) Calls `visit` for each
+--- successful payment of this venue that was created at or after the time `from`. `reconcile` requires it.
+
+--- What a provider needs to create a checkout.
+---@class CheckoutDetails
+---@field description string The text for the buyer's statement.
+---@field email string The buyer's e-mail address.
+---@field language? string The buyer's language, such as `de`.
+---@field return_url string Where the provider sends the buyer afterward, whatever the outcome.
+---@field webhook_url string Where the provider reports changes.
+---@field starts_at? integer When the earliest event of the orders starts.
+
+--- A checkout that a provider has created. To reject the payment instead, return nil and a message for the buyer.
+---@class StartedCheckout
+---@field reference string The provider's ID of the checkout.
+---@field url? string The page on which the buyer pays.
+---@field instructions? table What the shop shows if there is no such page, such as a bank account.
+---@field expires_at? integer When the checkout ends, if the provider decides that.
+
+--- The state of a payment attempt at the provider.
+---@class ProviderStatus
+---@field status "open"|"paid"|"failed"|"expired" It must stay `open` as long as the money can still arrive.
+---@field amount? integer For `paid`, the amount received, in the minor units of ISO 4217.
+---@field currency? string For `paid`, the currency received.
+---@field reference? string For `paid`, the provider's ID of the payment, if it differs from that of the checkout.
+---@field expires_at? integer For `open`, when the checkout ends.
+
+--- A refund that a provider must start.
+---@class RefundRequest
+---@field reference string The provider's ID of the payment.
+---@field amount integer The amount in minor units.
+---@field currency string The ISO 4217 code.
+---@field key string Store this with the refund, and return it from `refunds`. It prevents a second refund.
+---@field idempotency_key string The value for the provider's idempotency header.
+
+--- A refund or a chargeback at the provider.
+---@class ProviderReturn
+---@field reference string The provider's ID of it.
+---@field amount integer The amount in minor units.
+---@field status "pending"|"made"|"failed" `failed` also means that a refund bounced or a chargeback was reversed.
+---@field key? string The `key` of the request, if Usher started this refund.
+
+--- A successful payment at the provider.
+---@class ProviderPayment
+---@field reference string The provider's ID of the payment.
+---@field attempt string The ID of the payment attempt, which `start` stored with the payment.
+---@field amount integer The amount in minor units.
+---@field currency string The ISO 4217 code.
+---@field has_returns boolean Whether it has refunds or chargebacks.
+
+local COMMANDS = { "confirm", "event", "expire-payment", "ledger", "order", "payment", "payments", "set-payment",
+    "settle",
+    "start-payment" }
+
+--- Returns one list with the items of all arguments, each of which is a list or false.
+local function concatenated(...)
+    local all = {}
+    for _, list in ipairs { ... } do table.move(list or {}, 1, #(list or {}), #all + 1, all) end
+    return all
+end
+
+--- Rejects a guest's booking that has not been paid, unless the venue allows paying at the door.
+local function reject_unpaid_guest(tx, order)
+    if tx.user.guest and order.balance > 0 and not tx.plugin.settings.pay_at_door then
+        deny { code = "DENIED", message = "these tickets must be paid online" }
+    end
+end
+
+--- Returns the argument for `plugin{...}` that implements a provider.
+---@param provider PaymentProvider The provider.
+---@return table definition The plugin's definition.
+function M.definition(provider)
+    for _, name in ipairs { "start", "fetch", provider.refund and "refunds" } do
+        if type(provider[name]) ~= "function" then error(("the provider needs a function `%s`"):format(name), 2) end
+    end
+    local settings = {
+        label = { "string", default = provider.label, help = "the name of this payment method in the shop" },
+        pay_at_door = { "bool", default = false, help = "whether guests may also book without paying" },
+        poll = { "duration", default = "1m", help = "how often to ask the provider about an open payment or refund" },
+    }
+    for name, setting in pairs(provider.settings or {}) do settings[name] = setting end
+    local commands = {}
+    for i, name in ipairs(COMMANDS) do commands[i] = "usher:" .. name end
+    return {
+        name = provider.name, version = provider.version, summary = provider.summary,
+        settings = settings, secrets = provider.secrets,
+        needs = { commands = commands, tx = { "pay", "refund" }, http = provider.http },
+        hooks = { booked = reject_unpaid_guest, refund = provider.refund and refunds.hook(provider) },
+        jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider) },
+        timers = { poll = { every = "10m", run = sync.poll_all_open } },
+        routes = concatenated(checkout.routes(provider), provider.routes or false),
+        commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
+            provider.commands or false),
+    }
+end
+
+return M

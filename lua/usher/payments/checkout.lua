@@ -1,0 +1,183 @@
+--- The routes of a provider's plugin: those that the shop calls, the buyer's return, and the webhook.
+local sync = require "usher.payments.sync"
+local url = require "usher.url"
+
+local M = {}
+
+local ORDERS_MAX = 50
+local GUEST_ATTEMPTS_MAX = 6 -- Each attempt prolongs the hold, so this bounds how long a guest can block seats.
+local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
+    EXPIRED = 410 }
+
+--- Returns an error response in the form that the shop's own routes use.
+local function problem(code, detail)
+    return { status = HTTP_STATUSES[code] or 503, body = { code = code, detail = detail } }
+end
+
+--- Logs why the provider could not be used, and returns the response for the buyer.
+local function provider_unavailable(ctx, why)
+    ctx.log.warn("the provider is unavailable: " .. tostring(why))
+    return problem("NOTREADY", "the payment provider is not available right now; please try again in a few minutes")
+end
+
+--- Returns what a guest may see of an attempt.
+local function guest_view(attempt)
+    local orders, details = json.list(), attempt.status == "open" and attempt.data or {}
+    for i, part in ipairs(attempt.parts) do orders[i] = part.order end
+    return { payment = attempt.payment, status = attempt.status, orders = orders, amount = attempt.amount,
+        currency = attempt.currency, expires_at = attempt.expires_at, url = details.url,
+        instructions = details.instructions }
+end
+
+--- Returns this provider's attempt with the ID in the path, or nil if there is none.
+local function attempt_in_path(ctx, req)
+    local attempt, message, code = ctx.usher.payment { req.params.payment }
+    if not attempt and code ~= "NOTFOUND" then error(message) end
+    return attempt and attempt.provider == ctx.name and attempt or nil
+end
+
+--- Returns the attempt in the path if it is for the guest's own order.
+local function guests_attempt(ctx, req)
+    local attempt = attempt_in_path(ctx, req)
+    local order = attempt and ctx.usher.order { attempt.parts[1].order }
+    return order and order.customer == req.guest and attempt or nil
+end
+
+-- ---- Starting a payment ----
+
+--- Returns the orders that the request names, or nil and an error response if the guest cannot pay for one of them.
+local function payable_orders(ctx, req)
+    local ids, orders = type(req.json) == "table" and req.json.orders, {}
+    if type(ids) ~= "table" or #ids < 1 or #ids > ORDERS_MAX or math.type(req.json.amount) ~= "integer" then
+        return nil, problem("BADARG", "the body needs a list of `orders` and the `amount` that the buyer saw")
+    end
+    for i, id in ipairs(ids) do
+        local order, message, code = ctx.usher.order { tostring(id) }
+        if not order and code ~= "NOTFOUND" and code ~= "BADARG" then return nil, problem(code, message) end
+        if not order or order.customer ~= req.guest then return nil, problem("NOTFOUND", "there is no such order") end
+        if not (order.contact or {}).email then
+            return nil, problem("BADARG", "enter your name and e-mail address first")
+        end
+        if order.status == "held" then -- Do not take money for an order that the rules would not book.
+            local _, rejection, rejection_code = ctx.usher.confirm { order.order, unpaid = true, dry_run = true }
+            if rejection then return nil, problem(rejection_code, rejection) end
+        end
+        orders[i] = order
+    end
+    return orders
+end
+
+--- Returns whether an attempt is an open checkout for exactly these orders and this amount.
+local function is_reusable(ctx, attempt, orders, amount)
+    local matches = attempt.provider == ctx.name and attempt.status == "open" and attempt.reference
+        and attempt.expires_at > ctx.now() and attempt.amount == amount and #attempt.parts == #orders
+    for i, order in ipairs(orders) do matches = matches and attempt.parts[i].order == order.order end
+    return matches
+end
+
+local function checkout_details(ctx, req, attempt, orders)
+    local details = { email = orders[1].contact.email, language = orders[1].contact.language,
+        description = "Tickets " .. orders[1].order, webhook_url = ("%s/x/%s/webhook"):format(req.site, ctx.name),
+        return_url = ("%s/x/%s/return/%s"):format(req.site, ctx.name, attempt.payment) }
+    local seen = {}
+    for _, order in ipairs(orders) do
+        for _, seat in ipairs(order.seats) do
+            local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
+            seen[seat.event] = true
+            if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end
+        end
+    end
+    return details
+end
+
+--- Creates the provider's checkout for a new attempt, and returns the response. If that fails, it ends the attempt, so
+--- that the buyer can try again at once.
+local function create_checkout(provider, ctx, attempt, details)
+    local reached, started, refusal = pcall(provider.start, ctx, attempt, details)
+    if not (reached and started) then
+        assert(ctx.usher.expire_payment { attempt.payment, failed = true })
+        return reached and problem("DENIED", refusal) or provider_unavailable(ctx, started)
+    end
+    sync.start_polling(ctx, attempt.payment)
+    attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
+        data = { url = started.url, instructions = started.instructions } })
+    sync.follow_expiry(ctx, attempt, started.expires_at)
+    return { body = guest_view(attempt) }
+end
+
+local function pay(provider, ctx, req)
+    local orders, rejection = payable_orders(ctx, req)
+    if not orders then return rejection end
+    local earlier = assert(ctx.usher.payments { orders[1].order })
+    for _, attempt in ipairs(earlier) do
+        if is_reusable(ctx, attempt, orders, req.json.amount) then return { body = guest_view(attempt) } end
+    end
+    local started_count = 0 -- An attempt without a reference failed at the provider, and does not count.
+    for _, attempt in ipairs(earlier) do started_count = started_count + (attempt.reference and 1 or 0) end
+    if started_count >= GUEST_ATTEMPTS_MAX then
+        return problem("LIMIT", "there have been too many payment attempts; please choose your seats again")
+    end
+    local arguments = { provider = ctx.name, amount = req.json.amount, ttl = provider.ttl
+        and provider.ttl(ctx) .. "ms" }
+    for i, order in ipairs(orders) do arguments[i] = order.order end
+    local attempt, message, code = ctx.usher.start_payment(arguments)
+    if not attempt then return problem(code, message) end
+    return create_checkout(provider, ctx, attempt, checkout_details(ctx, req, attempt, orders))
+end
+
+-- ---- Following a payment ----
+
+local function show_status(_, ctx, req)
+    local attempt = guests_attempt(ctx, req)
+    return attempt and { body = guest_view(attempt) } or problem("NOTFOUND", "there is no such payment")
+end
+
+--- Abandons an attempt, unless it turns out to be paid. Its job keeps polling if the provider cannot close it.
+local function cancel(provider, ctx, req)
+    local attempt = guests_attempt(ctx, req)
+    if not attempt then return problem("NOTFOUND", "there is no such payment") end
+    if attempt.status ~= "open" then return { body = guest_view(attempt) } end
+    if provider.cancel and attempt.reference then pcall(provider.cancel, ctx, attempt) end
+    pcall(sync.attempt, provider, ctx, attempt)
+    return { body = guest_view(assert(ctx.usher.expire_payment { attempt.payment, failed = true })) }
+end
+
+--- Sends the buyer back to the shop. If the provider cannot be reached, the shop shows that it is still waiting.
+local function buyer_returns(provider, ctx, req)
+    local attempt = attempt_in_path(ctx, req)
+    if not attempt then return { status = 404, body = "There is no such payment." } end
+    local synced, why = pcall(sync.attempt, provider, ctx, attempt)
+    if not synced then provider_unavailable(ctx, why) end
+    return { redirect = ("%s/?%s"):format(req.site, url.query { payment = attempt.payment, provider = ctx.name }) }
+end
+
+--- Treats a webhook only as a hint to fetch the payment. Status 503 makes the provider send it again.
+local function webhook(provider, ctx, req)
+    local reference = provider.webhook(ctx, req)
+    if reference == false then return { status = 400, body = "The signature is invalid or too old." } end
+    if type(reference) ~= "string" or reference == "" then return { body = "Ignored." } end
+    local attempt, message, code = ctx.usher.payment { reference, provider = ctx.name }
+    if code == "NOTFOUND" or code == "BADARG" then return { body = "Ignored." } end
+    if not attempt then return problem("NOTREADY", message) end
+    local synced, why = pcall(sync.attempt_and_returns, provider, ctx, attempt)
+    return synced and { body = "Received." } or provider_unavailable(ctx, why)
+end
+
+--- Returns the routes of a provider's plugin.
+---@param provider PaymentProvider
+---@return table[]
+function M.routes(provider)
+    local function route(method, path, access, run, rate)
+        return { method, path, access = access, rate = rate, run = function(ctx, req) return run(provider, ctx,
+            req) end }
+    end
+    return {
+        route("POST", "/pay", "guest", pay),
+        route("GET", "/status/:payment", "guest", show_status),
+        route("POST", "/cancel/:payment", "guest", cancel),
+        route("GET", "/return/:payment", "public", buyer_returns),
+        provider.webhook and route("POST", "/webhook", "public", webhook, 60000),
+    }
+end
+
+return M

@@ -1,0 +1,91 @@
+--- Compares the ledger with a provider's records. A payment belongs to the period in which its attempt started.
+local refunds = require "usher.payments.refunds"
+local sync = require "usher.payments.sync"
+
+local M = {}
+
+--- Returns a table that maps the provider's ID of each payment in the ledger to the amount that it `received` and has
+--- `returned`. It reads all entries since `from`, because refunds can come after the period.
+local function ledger_totals(ctx, from)
+    local totals = {}
+    for entry in ctx.usher.each("ledger", { from = from }) do
+        local reference = entry.kind == "payment" and entry.method == ctx.name and (entry.reference or "none")
+        local id = refunds.provider_reference(reference or entry.kind == "refund" and entry.method == ctx.name
+            and entry.payment_reference or nil)
+        if reference and id == reference then
+            totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
+            totals[id].received = totals[id].received + entry.amount
+        elseif totals[id] then -- This is a refund, or a payment that reverses a chargeback.
+            totals[id].returned = totals[id].returned + (reference and -entry.amount or entry.amount)
+        end
+    end
+    return totals
+end
+
+--- Returns the amount of a payment that the provider has paid back.
+local function returned_at_provider(provider, ctx, payment)
+    local returned = 0
+    for _, one in ipairs(payment.has_returns and refunds.returns_of(provider, ctx, payment.reference) or {}) do
+        if one.status == "made" then returned = returned + one.amount end
+    end
+    return returned
+end
+
+--- Returns the kind of difference between a payment at the provider and in the ledger, and the two values.
+local function compare(payment, returned, recorded)
+    if not recorded then return "not in the ledger", payment.amount, 0 end
+    if recorded.currency ~= payment.currency then return "different currency", payment.amount, recorded.received end
+    if recorded.received ~= payment.amount then return "different amount", payment.amount, recorded.received end
+    if recorded.returned ~= returned then return "different refunds", returned, recorded.returned end
+end
+
+--- Returns the differences between the provider and the ledger, for the attempts that started from `from` until `to`.
+local function differences(provider, ctx, from, to)
+    local rows, totals, compared = json.list(), ledger_totals(ctx, from), 0
+    local function add(attempt, row)
+        if attempt and (attempt.started_at < from or attempt.started_at >= to) then return end
+        row.provider, row.payment, row.order = ctx.name, attempt and attempt.payment, attempt and attempt.parts[1].order
+        rows[#rows + 1] = row
+    end
+    provider.each_payment(ctx, from, function(payment)
+        local kind, theirs, ours = compare(payment, returned_at_provider(provider, ctx, payment),
+            totals[payment.reference])
+        totals[payment.reference], compared = nil, compared + 1
+        if not kind then return end
+        add(ctx.usher.payment { payment.attempt }, { reference = payment.reference, difference = kind,
+            at_provider = theirs, in_ledger = ours, currency = payment.currency })
+    end)
+    for reference, recorded in pairs(totals) do
+        local attempt = ctx.usher.payment { reference, provider = ctx.name }
+        if attempt or recorded.at < to then
+            add(attempt, { reference = reference, difference = "not at the provider", at_provider = 0,
+                in_ledger = recorded.received, currency = recorded.currency })
+        end
+    end
+    table.sort(rows, function(a, b) return a.reference < b.reference end)
+    return rows, compared
+end
+
+--- Returns the node command with which `reconcile` checks this provider.
+---@param provider PaymentProvider
+function M.command(provider)
+    return {
+        name = provider.name .. "-reconcile", kind = "node", group = "orders", access = "operator",
+        summary = ("Compare the ledger with %s (`reconcile` calls this)"):format(provider.name),
+        args = { { "from", "time", help = "the start of the period" }, { "to", "time",
+            help = "the end of the period" } },
+        options = { { "record", "bool", help = "first record what the ledger lacks" } },
+        run = function(ctx, req)
+            for _, row in ipairs(req.record and differences(provider, ctx, req.from, req.to) or {}) do
+                if row.payment then
+                    local attempt = sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
+                    sync.attempt_and_returns(provider, ctx, attempt)
+                end
+            end
+            local rows, compared = differences(provider, ctx, req.from, req.to)
+            return { differences = rows, compared = compared }
+        end,
+    }
+end
+
+return M

@@ -1,0 +1,178 @@
+--- Carries out the refunds that the ledger owes, and records the refunds and chargebacks that began at the provider.
+local deny = require("engine.policy").deny
+
+local M = {}
+
+local REFUND_ATTEMPTS = 1000 -- A refund is retried for about a week before its job is dead.
+--- Some providers repeat a failure for an idempotency key, so the key changes after this many failures. By then,
+--- minutes have passed since the last request, and the list of refunds shows whether it took effect.
+local ATTEMPTS_PER_KEY = 20
+
+--- Returns the provider's ID of a payment. A payment that restores a reversed chargeback has a suffix after it.
+---@param ledger_reference? string
+---@return string?
+function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
+
+-- ---- Refunds that Usher owes ----
+
+--- Returns the `refund` hook, which adds a job for each refund that is owed for a payment of this provider.
+---@param provider PaymentProvider
+function M.hook(provider)
+    return function(tx, _, entry)
+        if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
+        tx:enqueue("refund", { order = entry.order, payment = entry.payment, amount = entry.amount,
+            currency = entry.currency, reference = M.provider_reference(entry.payment_reference) },
+            { attempts = REFUND_ATTEMPTS })
+    end
+end
+
+--- Returns how much of one payment an order is still owed, according to the order's ledger entries.
+local function owed_of_payment(entries, payment)
+    local owed, owed_before = 0, 0
+    for _, entry in ipairs(entries) do
+        if entry.payment == payment then owed = owed + entry.refund_owed - owed_before end
+        owed_before = entry.refund_owed
+    end
+    return owed
+end
+
+--- Returns the refund that this job has started, starting it first if necessary. Returns nil if nothing is owed any
+--- more, because staff have refunded the money in another way.
+local function find_or_start_refund(provider, ctx, job)
+    local owed = job.data
+    for _, refund in ipairs(provider.refunds(ctx, owed.reference)) do
+        if refund.key == job.id then return refund end
+    end
+    local amount = math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
+    if amount <= 0 then return nil end
+    return provider.refund(ctx, { reference = owed.reference, amount = amount, currency = owed.currency, key = job.id,
+        idempotency_key = ("%s-%d"):format(job.id, job.attempt // ATTEMPTS_PER_KEY) })
+end
+
+--- Returns the handler of the job that makes one refund. The ledger owes it until the provider has confirmed it.
+---@param provider PaymentProvider
+function M.job(provider)
+    return function(ctx, job)
+        local refund = find_or_start_refund(provider, ctx, job)
+        if not refund then return end
+        if refund.status == "pending" then return job:repeat_after(ctx.settings.poll) end
+        if refund.status == "failed" then
+            return job:give_up(("refund %s failed; pay order %s back in another way, and record that with `refund`")
+                :format(refund.reference, job.data.order))
+        end
+        assert(ctx.usher.call(provider.name .. "-return",
+            { job.data.order, payment = job.data.reference, reference = refund.reference, amount = refund.amount }))
+    end
+end
+
+-- ---- Recording money that went back ----
+
+--- Returns the orders that hold a part of a payment, starting with `orders` and following splits. Each has its `order`,
+--- the `entry` of the payment, the amount that is `left` to return, and what it has `returned` under each reference.
+local function holders_of(tx, method, payment_reference, orders)
+    local holders, seen = {}, {}
+    for _, order in ipairs(orders) do -- The list grows while it is read.
+        local by_entry = {}
+        for _, entry in ipairs(not seen[order] and tx:ledger(order) or {}) do
+            local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
+            if M.provider_reference(reference) == payment_reference and (entry.kind ~= "payment"
+                or entry.method == method) then
+                local number = entry.payment or entry.entry
+                if not by_entry[number] then
+                    by_entry[number] = { order = order, entry = number, left = 0, returned = {}, reference = reference }
+                    holders[#holders + 1] = by_entry[number]
+                end
+                local holder = by_entry[number]
+                local sign = ({ payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 })[entry.kind] or 0
+                holder.left = holder.left + sign * entry.amount
+                if entry.kind == "refund" and entry.reference then holder.returned[entry.reference] = entry.amount end
+                if entry.kind == "transfer_out" then orders[#orders + 1] = entry.other_order end
+            end
+        end
+        seen[order] = true
+    end
+    return holders
+end
+
+--- Records the part of a refund or chargeback that the ledger lacks. Returns the amount that it could not record.
+local function record_return(tx, holders, req)
+    local missing = req.amount
+    for _, holder in ipairs(holders) do missing = missing - (holder.returned[req.reference] or 0) end
+    for _, holder in ipairs(holders) do
+        local amount = holder.returned[req.reference] and 0 or math.min(missing, holder.left)
+        if amount > 0 then
+            local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry,
+                reference = req.reference })
+            missing = missing - (entry.already and 0 or amount)
+        end
+    end
+    return missing
+end
+
+--- Records a chargeback that was reversed as a new payment, for each order that was charged back.
+local function record_reversal(tx, holders, method, req)
+    for _, holder in ipairs(holders) do
+        if holder.returned[req.reference] then
+            tx:pay(holder.order, { amount = holder.returned[req.reference], method = method,
+                reference = ("%s after %s"):format(req.payment, req.reference) })
+        end
+    end
+    return 0
+end
+
+--- Returns the transaction command with which the plugin records money that the provider has paid back.
+---@param provider PaymentProvider
+function M.command(provider)
+    return {
+        name = provider.name .. "-return", group = "orders", access = "operator",
+        summary = ("Record a refund or chargeback of %s (the plugin calls this)"):format(provider.name),
+        args = { { "orders", "string", many = true, help = "the orders that the payment was for" } },
+        options = {
+            { "payment", "string", help = "the provider's ID of the payment" },
+            { "reference", "string", help = "the provider's ID of the refund or chargeback" },
+            { "amount", "money", help = "its amount" },
+            { "reversed", "bool", help = "the money has come back to the venue" },
+        },
+        run = function(tx, req)
+            if not (req.payment and req.reference and req.amount) then
+                deny { code = "BADARG", message = "--payment, --reference and --amount are required" }
+            end
+            local holders = holders_of(tx, provider.name, req.payment, { table.unpack(req.orders) })
+            return { unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
+                or record_return(tx, holders, req) }
+        end,
+    }
+end
+
+--- Returns the refunds and chargebacks of a payment, as one list.
+---@param provider PaymentProvider
+---@param reference string The provider's ID of the payment.
+---@return ProviderReturn[]
+function M.returns_of(provider, ctx, reference)
+    local returns = provider.refunds and provider.refunds(ctx, reference) or {}
+    for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, reference) or {}) do
+        returns[#returns + 1] = chargeback
+    end
+    return returns
+end
+
+--- Records the chargebacks of a paid attempt, and the refunds that staff made in the provider's dashboard. The order
+--- keeps its seats and gets a balance, which the door shows.
+---@param provider PaymentProvider
+---@param attempt table A response of `payment`.
+function M.record_external(provider, ctx, attempt)
+    local payment = attempt.received.reference
+    for _, one in ipairs(attempt.status ~= "unmatched" and M.returns_of(provider, ctx, payment) or {}) do
+        if not one.key and one.status ~= "pending" then -- A refund with a key is recorded by its job.
+            local arguments = { payment = payment, reference = one.reference, amount = one.amount,
+                reversed = one.status == "failed" }
+            for i, part in ipairs(attempt.parts) do arguments[i] = part.order end
+            local unrecorded = assert(ctx.usher.call(provider.name .. "-return", arguments)).unrecorded
+            if unrecorded > 0 then
+                ctx.log.warn(("%s returns %d more than %s paid"):format(one.reference, unrecorded, payment))
+            end
+        end
+    end
+end
+
+return M
