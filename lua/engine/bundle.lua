@@ -17,6 +17,9 @@ end
 local MISSING_LIBRARIES = { coroutine = true, debug = true, io = true, os = true }
 local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "print", "warn" }
 
+--- Libraries call these functions of `debug` whenever they exist, so they get harmless versions.
+local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }
+
 local function failing(text, ...)
     local message = text:format(...)
     return function() error(message, 2) end
@@ -44,7 +47,7 @@ end
 local function module_environment(globals, chunks, loaded, try_require)
     local own, lock = copy_of(globals), chunks.lock
     for name in next, MISSING_LIBRARIES do
-        own[name] = lock(setmetatable({}, { __index = function(_, key)
+        own[name] = lock(setmetatable(name == "debug" and copy_of(DEBUG) or {}, { __index = function(_, key)
             return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
         end }))
     end
