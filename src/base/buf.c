@@ -91,16 +91,21 @@ void buf_put_u16(struct buf *b, uint16_t v) { put_le(b, v, 2); }
 void buf_put_u32(struct buf *b, uint32_t v) { put_le(b, v, 4); }
 void buf_put_u64(struct buf *b, uint64_t v) { put_le(b, v, 8); }
 
+/* Writes a varint at `to`, which has space for 10 bytes, and returns its end. */
+static uint8_t *write_varint(uint8_t *to, uint64_t v)
+{
+    for (; v >= 0x80; v >>= 7) {
+        *to++ = (uint8_t)(v | 0x80);
+    }
+    *to = (uint8_t)v;
+    return to + 1;
+}
+
 void buf_put_varint_long(struct buf *b, uint64_t v)
 {
-    if (!buf_reserve(b, 10)) {
-        return;
+    if (buf_reserve(b, 10)) {
+        b->len = (size_t)(write_varint(b->data + b->len, v) - b->data);
     }
-    while (v >= 0x80) {
-        b->data[b->len++] = (uint8_t)(v | 0x80);
-        v >>= 7;
-    }
-    b->data[b->len++] = (uint8_t)v;
 }
 
 void buf_put_svarint(struct buf *b, int64_t v)
@@ -157,7 +162,12 @@ static uint64_t get_le(struct reader *r, size_t n)
     return v;
 }
 
-uint8_t reader_u8(struct reader *r) { return (uint8_t)get_le(r, 1); }
+uint8_t reader_u8(struct reader *r)
+{
+    const uint8_t *p = reader_raw(r, 1);
+    return p != NULL ? *p : 0;
+}
+
 uint16_t reader_u16(struct reader *r) { return (uint16_t)get_le(r, 2); }
 uint32_t reader_u32(struct reader *r) { return (uint32_t)get_le(r, 4); }
 uint64_t reader_u64(struct reader *r) { return get_le(r, 8); }
@@ -165,16 +175,11 @@ uint64_t reader_u64(struct reader *r) { return get_le(r, 8); }
 uint64_t reader_varint_long(struct reader *r)
 {
     uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        const uint8_t *p = reader_raw(r, 1);
-        if (p == NULL) {
-            return 0;
-        }
-        if (shift == 63 && *p > 1) {
-            break;
-        }
+    const uint8_t *p = r->failed ? r->end : r->p;
+    for (unsigned shift = 0; p < r->end && (shift < 63 || *p <= 1); shift += 7) {
         v |= (uint64_t)(*p & 0x7f) << shift;
-        if ((*p & 0x80) == 0) {
+        if (*p++ < 0x80) {
+            r->p = p;
             return v;
         }
     }

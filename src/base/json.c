@@ -76,15 +76,24 @@ void json_put_key(struct buf *b, const char *key)
     buf_put_u8(b, ':');
 }
 
+static const char digit_pairs[] = "00010203040506070809101112131415161718192021222324"
+                                  "25262728293031323334353637383940414243444546474849"
+                                  "50515253545556575859606162636465666768697071727374"
+                                  "75767778798081828384858687888990919293949596979899";
+
 void json_put_int(struct buf *b, int64_t v)
 {
     char text[24];
     size_t at = sizeof text;
     uint64_t u = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;
-    do {
-        text[--at] = (char)('0' + u % 10);
-        u /= 10;
-    } while (u != 0);
+    for (; u >= 100; u /= 100) { /* Two digits at a time halve the number of divisions. */
+        at -= 2;
+        memcpy(text + at, digit_pairs + u % 100 * 2, 2);
+    }
+    text[--at] = digit_pairs[u * 2 + 1];
+    if (u >= 10) {
+        text[--at] = digit_pairs[u * 2];
+    }
     if (v < 0) {
         text[--at] = '-';
     }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/ticket_cipher.h"
 #include "policy/policy.h"
 
 #define BATCH 64
@@ -242,6 +243,22 @@ static void best(struct bench *b, const char *what, const char *line, int n)
     report(what, us, n);
 }
 
+/* Raises the store to the current feature level, at which bookings write the ledger. */
+static void raise_feature_level(struct bench *b)
+{
+    static const char level[4] = { LEVEL_ORDERS_AND_PLUGINS }, key[TICKET_KEY_BYTES] = { 0 };
+    const struct effect records[] = {
+        { EFFECT_RECORD_SET, .id = span_of(FEATURE_RECORD), .text = { level, sizeof level } },
+        { EFFECT_RECORD_SET, .id = span_of(TICKET_KEY_RECORD), .text = { key, sizeof key } },
+    };
+    struct error e = { 0 };
+    store_tx_begin(b->store);
+    if (store_do(b->store, &records[0], &e) != 0 || store_do(b->store, &records[1], &e) != 0) {
+        die("feature level", &e);
+    }
+    store_tx_end(b->store);
+}
+
 int main(int argc, char **argv)
 {
     int rounds = argc > 1 ? atoi(argv[1]) : 3;
@@ -256,6 +273,7 @@ int main(int argc, char **argv)
         die("policy_new", &e);
     }
     next_group(&b);
+    raise_feature_level(&b);
     add_event(&b, "big", 200, 100);
     bool only_book = argc > 2 && strcmp(argv[2], "book") == 0;
     if (!only_book) {
@@ -281,6 +299,10 @@ int main(int argc, char **argv)
              "rules.quota { student = 20 } }, charges = { "
              "{ text = 'Fee', per = 'ticket', price = 150 }, { text = 'VAT', percent = 7 } } }");
         bookings(&b, "book, 2 seats, limit, orphans, quota, two charges", " ", 20);
+        load(&b, "local rules = require 'usher.rules' return policy { name = 'venue', rules = { "
+                 "rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 }, "
+                 "charges = { { text = 'Fee', per = 'ticket', price = 150 } } }");
+        bookings(&b, "book, 2 seats, limit, price and fee", " ", 60);
         load(&b, "return policy { name = 'plain' }");
     }
     policy_response_free(&b.answer);

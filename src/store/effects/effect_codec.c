@@ -25,38 +25,53 @@
 #include "base/limits.h"
 #include "store/store.h"
 
+/* How a member of struct effect is stored in memory and in the log. */
+enum member_type { T_SPAN, T_FLAG, T_U16, T_U32, T_U64, T_FIXED_U64, T_I64, T_PLACES };
+
+/* T_U16 is an int or unsigned member whose value fits in 16 bits. */
+#define MEMBER_MAP(X)                                                                              \
+    X(M_ID, T_SPAN, id)                                                                            \
+    X(M_ID2, T_SPAN, id2)                                                                          \
+    X(M_ID3, T_SPAN, id3)                                                                          \
+    X(M_TEXT, T_SPAN, text)                                                                        \
+    X(M_RULESET, T_SPAN, ruleset)                                                                  \
+    X(M_CURRENCY, T_SPAN, currency)                                                                \
+    X(M_CUSTOMER, T_SPAN, customer)                                                                \
+    X(M_USER, T_SPAN, user)                                                                        \
+    X(M_REQUEST, T_SPAN, request)                                                                  \
+    X(M_FIELDS, T_SPAN, fields)                                                                    \
+    X(M_METHOD, T_SPAN, method)                                                                    \
+    X(M_SHA256, T_SPAN, sha256)                                                                    \
+    X(M_SET, T_U16, set)                                                                           \
+    X(M_CODE, T_U16, code)                                                                         \
+    X(M_NUMBER, T_U32, number)                                                                     \
+    X(M_VERSION, T_U32, version)                                                                   \
+    X(M_UNTIL, T_U64, until_ms)                                                                    \
+    X(M_TIME, T_U64, time_ms)                                                                      \
+    X(M_ARGS, T_FIXED_U64, args_digest)                                                            \
+    X(M_PRICE, T_I64, price)                                                                       \
+    X(M_KEPT, T_I64, kept)                                                                         \
+    X(M_OPEN, T_FLAG, open)                                                                        \
+    X(M_UNJUDGED, T_FLAG, unjudged)                                                                \
+    X(M_OVERBOOK, T_FLAG, overbook)                                                                \
+    X(M_LATE, T_FLAG, late)                                                                        \
+    X(M_TYPED, T_FLAG, typed)                                                                      \
+    X(M_ELSEWHERE, T_FLAG, elsewhere)                                                              \
+    X(M_PLACES, T_PLACES, places_count)
+
 enum member {
     M_END,
-    M_SPAN_FIRST,
-    M_ID = M_SPAN_FIRST,
-    M_ID2,
-    M_ID3,
-    M_TEXT,
-    M_RULESET,
-    M_CURRENCY,
-    M_CUSTOMER,
-    M_USER,
-    M_REQUEST,
-    M_FIELDS,
-    M_METHOD,
-    M_SHA256,
-    M_SPAN_LAST = M_SHA256,
-    M_SET,
-    M_NUMBER,
-    M_VERSION,
-    M_UNTIL,
-    M_TIME,
-    M_ARGS,
-    M_PRICE,
-    M_KEPT,
-    M_CODE,
-    M_OPEN,
-    M_UNJUDGED,
-    M_OVERBOOK,
-    M_LATE,
-    M_TYPED,
-    M_ELSEWHERE,
-    M_PLACES,
+#define X(name, type, field) name,
+    MEMBER_MAP(X)
+#undef X
+};
+
+static const struct member_layout {
+    uint16_t type, offset;
+} layouts[] = {
+#define X(name, type, field) [name] = { type, offsetof(struct effect, field) },
+    MEMBER_MAP(X)
+#undef X
 };
 
 /* `members_by_kind` gives the fields of each kind of effect. It defines the log format, so fields
@@ -101,67 +116,20 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
 
 enum { TYPES_NONE, TYPES_TEXT, TYPES_NUMBER };
 
-static struct span *span_member(struct effect *f, enum member m)
-{
-    switch (m) {
-    case M_ID: return &f->id;
-    case M_ID2: return &f->id2;
-    case M_ID3: return &f->id3;
-    case M_TEXT: return &f->text;
-    case M_RULESET: return &f->ruleset;
-    case M_CURRENCY: return &f->currency;
-    case M_CUSTOMER: return &f->customer;
-    case M_USER: return &f->user;
-    case M_REQUEST: return &f->request;
-    case M_FIELDS: return &f->fields;
-    case M_METHOD: return &f->method;
-    default: return &f->sha256;
-    }
-}
-
-static bool *flag_member(struct effect *f, enum member m)
-{
-    switch (m) {
-    case M_OPEN: return &f->open;
-    case M_UNJUDGED: return &f->unjudged;
-    case M_OVERBOOK: return &f->overbook;
-    case M_LATE: return &f->late;
-    case M_TYPED: return &f->typed;
-    case M_ELSEWHERE: return &f->elsewhere;
-    default: return NULL;
-    }
-}
-
 /* ---- Encoding ---- */
 
-/* Casts away const so that the encoder can share the decoder's field accessors. The encoder only
- * reads through the result. */
-static struct effect *without_const(const struct effect *f)
+/* Returns the value of a member, or the length of a string or list. It is 0 if the member is
+ * absent. */
+static uint64_t member_value(const struct effect *f, struct member_layout m)
 {
-    return (struct effect *)(uintptr_t)f;
-}
-
-static bool is_present(const struct effect *f, enum member m)
-{
-    switch (m) {
-    case M_SET: return f->set != 0;
-    case M_NUMBER: return f->number != 0;
-    case M_VERSION: return f->version != 0;
-    case M_UNTIL: return f->until_ms != 0;
-    case M_TIME: return f->time_ms != 0;
-    case M_ARGS: return f->args_digest != 0;
-    case M_PRICE: return f->price != 0;
-    case M_KEPT: return f->kept != 0;
-    case M_CODE: return f->code != 0;
-    case M_PLACES: return f->places_count != 0;
-    case M_OPEN:
-    case M_UNJUDGED:
-    case M_OVERBOOK:
-    case M_TYPED:
-    case M_ELSEWHERE:
-    case M_LATE: return *flag_member(without_const(f), m);
-    default: return span_member(without_const(f), m)->len != 0;
+    const void *at = (const char *)f + m.offset;
+    if (m.type == T_SPAN) {
+        return ((const struct span *)at)->len;
     }
+    if (m.type == T_FLAG) {
+        return *(const bool *)at;
+    }
+    return m.type >= T_U64 && m.type <= T_I64 ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
 static void put_places(const struct effect *f, struct buf *out)
@@ -194,26 +162,16 @@ static void put_places(const struct effect *f, struct buf *out)
     }
 }
 
-static void put_member(const struct effect *f, enum member m, struct buf *out)
+static void put_member(const struct effect *f, struct member_layout m, struct buf *out)
 {
-    switch (m) {
-    case M_SET: buf_put_varint(out, f->set); break;
-    case M_NUMBER: buf_put_varint(out, f->number); break;
-    case M_VERSION: buf_put_varint(out, f->version); break;
-    case M_UNTIL: buf_put_varint(out, f->until_ms); break;
-    case M_TIME: buf_put_varint(out, f->time_ms); break;
-    case M_ARGS: buf_put_u64(out, f->args_digest); break;
-    case M_PRICE: buf_put_svarint(out, f->price); break;
-    case M_KEPT: buf_put_svarint(out, f->kept); break;
-    case M_CODE: buf_put_varint(out, (uint64_t)f->code); break;
-    case M_PLACES: put_places(f, out); break;
-    case M_OPEN:
-    case M_UNJUDGED:
-    case M_OVERBOOK:
-    case M_TYPED:
-    case M_ELSEWHERE:
-    case M_LATE: break;
-    default: buf_put_span(out, *span_member(without_const(f), m)); break;
+    const void *at = (const char *)f + m.offset;
+    switch (m.type) {
+    case T_SPAN: buf_put_span(out, *(const struct span *)at); break;
+    case T_FLAG: break;
+    case T_FIXED_U64: buf_put_u64(out, member_value(f, m)); break;
+    case T_I64: buf_put_svarint(out, *(const int64_t *)at); break;
+    case T_PLACES: put_places(f, out); break;
+    default: buf_put_varint(out, member_value(f, m)); break;
     }
 }
 
@@ -224,14 +182,12 @@ void effect_encode(const struct effect *f, struct buf *out)
     const uint8_t *list = members_by_kind[f->kind];
     unsigned present = 0;
     for (unsigned i = 0; list[i] != M_END; i++) {
-        present |= (unsigned)is_present(f, (enum member)list[i]) << i;
+        present |= (unsigned)(member_value(f, layouts[list[i]]) != 0) << i;
     }
     buf_put_u8(out, (uint8_t)f->kind);
     buf_put_varint(out, present);
-    for (unsigned i = 0; list[i] != M_END; i++) {
-        if (present >> i & 1) {
-            put_member(f, (enum member)list[i], out);
-        }
+    for (; present != 0; present &= present - 1) {
+        put_member(f, layouts[list[__builtin_ctz(present)]], out);
     }
 }
 
@@ -241,17 +197,6 @@ static uint64_t get_at_most(struct reader *r, uint64_t max)
 {
     uint64_t v = reader_varint(r);
     if (v > max) {
-        r->failed = true;
-    }
-    return v;
-}
-
-/* Reads a number from 1 to max. Zero is malformed, because the encoder omits fields that are
- * zero. */
-static uint64_t get_nonzero(struct reader *r, uint64_t max)
-{
-    uint64_t v = get_at_most(r, max);
-    if (v == 0) {
         r->failed = true;
     }
     return v;
@@ -306,41 +251,21 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
     f->places_count = (uint32_t)count;
 }
 
-static void get_member(struct reader *r, struct effect *f, enum member m, struct buf *scratch)
+static void get_member(struct reader *r, struct effect *f, struct member_layout m,
+                       struct buf *scratch)
 {
-    switch (m) {
-    case M_SET: f->set = (unsigned)get_nonzero(r, 0xffff); break;
-    case M_NUMBER: f->number = (uint32_t)get_nonzero(r, UINT32_MAX); break;
-    case M_VERSION: f->version = (uint32_t)get_nonzero(r, UINT32_MAX); break;
-    case M_UNTIL: f->until_ms = get_nonzero(r, UINT64_MAX); break;
-    case M_TIME: f->time_ms = get_nonzero(r, UINT64_MAX); break;
-    case M_KEPT:
-        f->kept = reader_svarint(r);
-        r->failed |= f->kept == 0;
-        break;
-    case M_CODE: f->code = (int)get_nonzero(r, CODE_MAX); break;
-    case M_PLACES: get_places(r, f, scratch); break;
-    case M_ARGS:
-        f->args_digest = reader_u64(r);
-        r->failed |= f->args_digest == 0;
-        break;
-    case M_PRICE:
-        f->price = reader_svarint(r);
-        r->failed |= f->price == 0;
-        break;
-    case M_OPEN:
-    case M_UNJUDGED:
-    case M_OVERBOOK:
-    case M_TYPED:
-    case M_ELSEWHERE:
-    case M_LATE: *flag_member(f, m) = true; break;
-    default: {
-        struct span s = reader_bytes(r);
-        r->failed |= s.len == 0;
-        *span_member(f, m) = s;
-        break;
+    void *at = (char *)f + m.offset;
+    switch (m.type) {
+    case T_SPAN: *(struct span *)at = reader_bytes(r); break;
+    case T_FLAG: *(bool *)at = true; break;
+    case T_U16: *(uint32_t *)at = (uint32_t)get_at_most(r, UINT16_MAX); break;
+    case T_U32: *(uint32_t *)at = (uint32_t)get_at_most(r, UINT32_MAX); break;
+    case T_U64: *(uint64_t *)at = reader_varint(r); break;
+    case T_FIXED_U64: *(uint64_t *)at = reader_u64(r); break;
+    case T_I64: *(int64_t *)at = reader_svarint(r); break;
+    default: get_places(r, f, scratch); break;
     }
-    }
+    r->failed |= member_value(f, m) == 0; /* The encoder omits fields that are zero or empty. */
 }
 
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e)
@@ -354,14 +279,14 @@ int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struc
     }
     const uint8_t *list = members_by_kind[tag];
     f->kind = (enum effect_kind)tag;
-    unsigned i = 0;
-    for (; list[i] != M_END && !r->failed; i++) {
-        if (present >> i & 1) {
-            get_member(r, f, (enum member)list[i], scratch);
+    for (; present != 0 && !r->failed; present &= present - 1) {
+        int i = __builtin_ctzll(present);
+        r->failed = i >= MEMBERS_MAX || list[i] == M_END;
+        if (!r->failed) {
+            get_member(r, f, layouts[list[i]], scratch);
         }
     }
-    if (r->failed || present >> i != 0) {
-        r->failed = true;
+    if (r->failed) {
         return error_set(e, scratch->failed ? ERR_NOMEM : ERR_CORRUPT,
                          "effect: malformed (kind %u)", tag);
     }

@@ -110,6 +110,8 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     }
     memcpy(page->data + start, bytes.data, bytes.len);
     page->end[position] = start + (uint32_t)bytes.len;
+    s->ledger.staged = entry->serial;
+    s->ledger.staged_account = entry->account;
     page->earliest_ms = entry->time_ms < page->earliest_ms ? entry->time_ms : page->earliest_ms;
     page->latest_ms = entry->time_ms > page->latest_ms ? entry->time_ms : page->latest_ms;
     return true;
@@ -269,6 +271,9 @@ struct ledger_account order_account_at(const struct store *s, const struct order
 {
     struct ledger_entry entry;
     for (uint32_t serial = ledger_newest(s, order_id(o)); serial != 0; serial = entry.previous) {
+        if (serial == s->ledger.staged && serial <= last) {
+            return s->ledger.staged_account;
+        }
         ledger_read(s, serial, &entry);
         if (serial <= last) {
             return entry.account;

@@ -21,38 +21,75 @@ const char *ledger_kind_name(enum ledger_kind kind)
     return names[kind];
 }
 
+/* The most bytes of a varint. Every booking encodes an entry, so the encoders reserve their space
+ * once and then write without checks. */
+#define VARINT_BYTES_MAX ((size_t)10)
+
+static uint8_t *put_number(uint8_t *to, uint64_t v)
+{
+    for (; v >= 0x80; v >>= 7) {
+        *to++ = (uint8_t)(v | 0x80);
+    }
+    *to = (uint8_t)v;
+    return to + 1;
+}
+
+static uint8_t *put_signed(uint8_t *to, int64_t v)
+{
+    return put_number(to, (uint64_t)v << 1 ^ (v < 0 ? UINT64_MAX : 0));
+}
+
+static inline uint8_t *put_text(uint8_t *to, struct span text)
+{
+    to = put_number(to, text.len);
+    return text.len > 0 ? (uint8_t *)memcpy(to, text.data, text.len) + text.len : to;
+}
+
 void ledger_encode(const struct ledger_entry *entry, struct buf *out)
 {
     const struct ledger_account *a = &entry->account;
-    buf_put_u8(out, (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0)));
-    buf_put_varint(out, entry->previous != 0 ? entry->serial - entry->previous : 0);
-    buf_put_varint(out, entry->payment != 0 ? entry->serial - entry->payment : 0);
-    buf_put_varint(out, entry->recorded_ms);
-    buf_put_varint(out, entry->recorded_ms - entry->time_ms);
-    buf_put_varint(out, entry->order_serial);
-    buf_put_varint(out, (uint64_t)entry->amount);
-    buf_put_svarint(out, entry->sold);
-    buf_put_varint(out, (uint64_t)a->paid);
-    buf_put_varint(out, (uint64_t)a->refunded);
-    buf_put_varint(out, (uint64_t)a->owed);
-    buf_put_varint(out, (uint64_t)a->kept);
-    buf_put_span(out, entry->order);
-    buf_put_span(out, entry->other_order);
-    buf_put_span(out, entry->event);
-    buf_put_span(out, entry->currency);
-    buf_put_span(out, span_is(entry->method, LEDGER_ELSEWHERE) ? SPAN_EMPTY : entry->method);
-    buf_put_span(out, entry->reference);
-    buf_put_span(out, entry->user);
+    size_t texts = entry->order.len + entry->other_order.len + entry->event.len +
+                   entry->currency.len + entry->method.len + entry->reference.len + entry->user.len;
+    if (!buf_reserve(out, 1 + 18 * VARINT_BYTES_MAX + texts)) {
+        return;
+    }
+    uint8_t *to = out->data + out->len;
+    *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0));
+    to = put_number(to, entry->previous != 0 ? entry->serial - entry->previous : 0);
+    to = put_number(to, entry->payment != 0 ? entry->serial - entry->payment : 0);
+    to = put_number(to, entry->recorded_ms);
+    to = put_number(to, entry->recorded_ms - entry->time_ms);
+    to = put_number(to, entry->order_serial);
+    to = put_number(to, (uint64_t)entry->amount);
+    to = put_signed(to, entry->sold);
+    to = put_number(to, (uint64_t)a->paid);
+    to = put_number(to, (uint64_t)a->refunded);
+    to = put_number(to, (uint64_t)a->owed);
+    to = put_number(to, (uint64_t)a->kept);
+    to = put_text(to, entry->order);
+    to = put_text(to, entry->other_order);
+    to = put_text(to, entry->event);
+    to = put_text(to, entry->currency);
+    to = put_text(to, span_is(entry->method, LEDGER_ELSEWHERE) ? SPAN_EMPTY : entry->method);
+    to = put_text(to, entry->reference);
+    to = put_text(to, entry->user);
+    out->len = (size_t)(to - out->data);
     buf_put(out, entry->lines.data, entry->lines.len);
 }
 
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
-    buf_put_span(out, span_eq(line->event, event) ? SPAN_EMPTY : line->event);
-    buf_put_span(out, line->category);
-    buf_put_span(out, line->type);
-    buf_put_svarint(out, line->count);
-    buf_put_svarint(out, line->amount);
+    size_t texts = line->event.len + line->category.len + line->type.len;
+    if (!buf_reserve(out, 5 * VARINT_BYTES_MAX + texts)) {
+        return;
+    }
+    uint8_t *to = out->data + out->len;
+    to = put_text(to, span_eq(line->event, event) ? SPAN_EMPTY : line->event);
+    to = put_text(to, line->category);
+    to = put_text(to, line->type);
+    to = put_signed(to, line->count);
+    to = put_signed(to, line->amount);
+    out->len = (size_t)(to - out->data);
 }
 
 static uint64_t read_at_most(struct reader *r, uint64_t max)

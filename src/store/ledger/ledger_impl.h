@@ -9,6 +9,10 @@ struct ledger {
     struct ledger_page **pages;
     uint32_t pages_len, pages_cap;
     uint32_t count;
+    /* The serial and account of the entry that was staged last. The response to a booking reads
+     * this account, which then needs no decoding. */
+    uint32_t staged;
+    struct ledger_account staged_account;
     struct buf entry, lines, totals; /* Scratch space for the entry that is being written. */
 };
 

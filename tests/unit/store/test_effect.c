@@ -80,7 +80,7 @@ static void random_effect(struct rng *r, enum effect_kind kind, struct effect_st
     f->kind = kind;
     struct span *spans[] = { &f->id,      &f->id2,      &f->id3,      &f->text,
                              &f->ruleset, &f->currency, &f->customer, &f->user,
-                             &f->request, &f->sha256,   &f->fields };
+                             &f->request, &f->sha256,   &f->fields,   &f->method };
     for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
         *spans[i] = random_span(r, m);
     }
@@ -97,6 +97,8 @@ static void random_effect(struct rng *r, enum effect_kind kind, struct effect_st
     f->overbook = rng_one_in(r, 2);
     f->late = rng_one_in(r, 2);
     f->typed = rng_one_in(r, 2);
+    f->elsewhere = rng_one_in(r, 2);
+    f->kept = (int64_t)random_number(r);
     random_places(r, m);
 }
 
@@ -198,6 +200,16 @@ static void same_effect(const struct effect *a, const struct effect *b)
         CHECK_SPAN(id3);
         assert_int_equal(a->code, b->code);
         assert_int_equal(a->args_digest, b->args_digest);
+        break;
+    case EFFECT_LEDGER:
+        CHECK_SPAN(id);
+        CHECK_SPAN(id2);
+        CHECK_SPAN(user);
+        CHECK_SPAN(method);
+        CHECK_SPAN(text);
+        assert_true(a->code == b->code && a->price == b->price && a->kept == b->kept);
+        assert_true(a->number == b->number && a->time_ms == b->time_ms);
+        assert_int_equal(a->elsewhere, b->elsewhere);
         break;
     case EFFECT_JOB:
         CHECK_SPAN(id);

@@ -54,6 +54,9 @@ void store_prefetch_order(const struct store *s, struct span id, struct prefetch
 
 uint32_t order_find(const struct store *s, struct span id)
 {
+    if (s->changed_last != 0 && span_eq(order_id(record_at(s, s->changed_last)->v), id)) {
+        return s->changed_last;
+    }
     uint64_t hash = id_hash(id);
     struct table_search q = table_search(&s->orders, hash);
     for (uint32_t n; (n = table_next(&q)) != 0;) {
@@ -219,6 +222,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         }
     }
     r->v = to;
+    s->changed_last = to != NULL ? slot : 0;
     mark_slot_changed(s, slot);
     if (to != NULL) {
         s->sum += order_hash(to, r->serial);
