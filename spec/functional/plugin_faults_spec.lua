@@ -91,18 +91,22 @@ describe("a faulty plugin", function()
         plugin_cluster.doctor_row(c, 1, "faulty: it was restarted")
     end)
 
-    it("gets a quarter of the node's time, however many of its tasks loop", function()
-        local function cpu_seconds()
-            local file <close> = assert(io.open(("/proc/%d/schedstat"):format(c.nodes[1].process.pid)))
-            return file:read "n" / 1e9
+    it("gets one share of the node's time, however many of its tasks loop", function()
+        local function instructions()
+            local sum = 0
+            for _, task in ipairs(c:must(1, "ps")) do sum = sum + task.instructions end
+            return sum
         end
-        flood("/spin", 100)
+        local script, steps = c.dir .. "/count.lua", 2000000
+        require("spec.support.files").write(script, ("for _ = 1, %d do end"):format(steps))
+        flood("/spin", 300)
         c:must(1, "enqueue", "faulty/spin")
-        wait_for_tasks(101)
-        local cpu, start = cpu_seconds(), socket.gettime()
+        wait_for_tasks(301)
+        local before = instructions()
+        assert.equal(0, (c:run("run", script)))
+        -- With one share for each task, the plugin would have run 300 times as much as the script.
+        assert.truthy(instructions() - before < 150 * steps)
         assert_others_work()
-        process.wait_for("the loops have run for a while", 20, function() return socket.gettime() > start + 1.5 end)
-        assert.truthy((cpu_seconds() - cpu) / (socket.gettime() - start) < 0.5)
         c:must(1, "jobs", "drop", "faulty")
     end)
 
