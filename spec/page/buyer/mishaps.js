@@ -45,5 +45,5 @@ exports.elsewhere = async ({ buyer, open, urls }) => {
     await page.getByRole("gridcell", { name: /^Row J, seat 11,/ }).click();
     await page.getByRole("status").getByRole("link").click();
     await checkOut(page, "Gil");
-    await page.getByText("J10", { exact: true }).waitFor();
+    await page.getByRole("definition").getByText("J10", { exact: true }).waitFor();
 };
