@@ -841,7 +841,7 @@ return {
         name = "job-started-twice", breaks = "a leader does not start a job that it is already running",
         file = "src/script/jobs/job_runner.c",
         from = "    return a != NULL;\n", to = "    return a != NULL && a->state == ATTEMPT_RUNNING;\n",
-        test = "test_job_runner", case = "test_outcomes_are_batched",
+        test = "test_job_runner", case = "test_hanging_job_times_out_and_is_retried",
     },
     {
         name = "idle-owner-waits", breaks = "the jobs of one owner cannot block those of another",
