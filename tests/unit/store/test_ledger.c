@@ -81,6 +81,29 @@ static void test_period_includes_backdated_entries_on_any_page(void **state)
     assert_false(ledger_next_in_period(k->s, 0, 0, 5000, &entry));
 }
 
+static void test_booking_adds_at_most_100_bytes(void **state)
+{
+    enum { ORDERS = 2048 };
+    struct kit *k = *state;
+    struct store_stats before, after;
+    uint64_t bytes = 0;
+    kit_add_chart(k, "big", 16, 256);
+    kit_add_event(k, "play", "big");
+    for (unsigned i = 0; i < ORDERS; i++) {
+        char id[16], seats[32], row = (char)('A' + i / 128);
+        (void)snprintf(id, sizeof id, "%013u", i);
+        (void)snprintf(seats, sizeof seats, "%c%u %c%u", row, i % 128 * 2 + 1, row,
+                       i % 128 * 2 + 2);
+        assert_int_equal(kit_take(k, id, "ann", "play", seats, 0), 0);
+        store_stats(k->s, &before);
+        assert_int_equal(record(k, id, LEDGER_PAYMENT, 5000, 0), 0);
+        store_stats(k->s, &after);
+        bytes += after.bytes - before.bytes;
+    }
+    print_message("a ledger entry: %.1f bytes\n", (double)bytes / ORDERS);
+    assert_true(bytes <= (uint64_t)100 * ORDERS);
+}
+
 /* Appends a changed copy of the newest entry without the checks of an effect. */
 static void forge(struct kit *k, enum ledger_kind kind, int64_t amount, int64_t paid)
 {
@@ -126,6 +149,7 @@ int main(void)
         TEST(test_sale_lines_record_only_the_difference),
         TEST(test_owed_refund_outlives_its_order),
         TEST(test_period_includes_backdated_entries_on_any_page),
+        TEST(test_booking_adds_at_most_100_bytes),
         TEST(test_check_names_the_broken_invariant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
