@@ -29,6 +29,7 @@ local M = {}
 --- minutes.
 ---@field start fun(ctx: table, attempt: table, checkout: CheckoutDetails): StartedCheckout Creates the checkout.
 ---@field fetch fun(ctx: table, attempt: table): ProviderStatus Returns the current state of an attempt.
+---@field ping? fun(ctx: table) Sends any harmless request. After an outage begins, `doctor` warns until this succeeds.
 ---@field cancel? fun(ctx: table, attempt: table) Closes the checkout, if the provider allows that.
 ---@field webhook? fun(ctx: table, req: table): string|false|nil Returns the reference of the checkout or payment that a
 --- webhook is about. It returns false if the request is not authentic, and nil if the event does not matter.
@@ -61,6 +62,7 @@ local M = {}
 ---@field amount? integer For `paid`, the amount received, in the minor units of ISO 4217.
 ---@field currency? string For `paid`, the currency received.
 ---@field reference? string For `paid`, the provider's ID of the payment, if it differs from that of the checkout.
+---@field has_returns? boolean For `paid`, whether the payment already has refunds or chargebacks.
 ---@field expires_at? integer For `open`, when the checkout ends.
 
 --- A refund that a provider must start.
@@ -87,8 +89,7 @@ local M = {}
 ---@field has_returns boolean Whether it has refunds or chargebacks.
 
 local COMMANDS = { "confirm", "event", "expire-payment", "ledger", "order", "payment", "payments", "set-payment",
-    "settle",
-    "start-payment" }
+    "settle", "start-payment" }
 
 --- Returns one list with the items of all arguments, each of which is a list or false.
 local function concatenated(...)
@@ -124,7 +125,8 @@ function M.definition(provider)
         settings = settings, secrets = provider.secrets,
         needs = { commands = commands, tx = { "pay", "refund" }, http = provider.http },
         hooks = { booked = reject_unpaid_guest, refund = provider.refund and refunds.hook(provider) },
-        jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider) },
+        jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
+            outage = provider.ping and function(ctx) provider.ping(ctx) end },
         timers = { poll = { every = "10m", run = sync.poll_all_open } },
         routes = concatenated(checkout.routes(provider), provider.routes or false),
         commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
