@@ -161,7 +161,9 @@ local function default_files(tx)
     local former, files = {}, {}
     for old, new in pairs(require "engine.former_names") do former[new] = old end
     local sources = tx:policy_default()
-    sources["plugins.lua"] = nil -- A policy cannot replace these commands, and older releases lack their modules.
+    for name, text in pairs(sources) do -- A file with only newer commands needs modules that older releases lack.
+        if text:find 'since = "' and not text:find 'since = "0%.[12]%.' then sources[name] = nil end
+    end
     for name, text in pairs(sources) do
         text = text:gsub('require "engine%.([%w_]+)"', function(module)
             local old = former["engine/" .. module]

@@ -196,7 +196,8 @@ end
 local function pairs_table(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
-    for _, list in ipairs { wanted, without_plain_payments({ value }, columns_of({ value })) } do -- wanted columns first
+    for _, list in ipairs { wanted, without_plain_payments({ value },
+        columns_of({ value })) } do -- wanted columns first
         for _, name in ipairs(list) do
             if not seen[name] and value[name] ~= nil then columns[#columns + 1] = name end
             seen[name] = true

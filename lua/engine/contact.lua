@@ -51,7 +51,9 @@ end
 ---@return string|nil json
 ---@return string|nil message
 function M.normalize(text)
-    if #text > JSON_BYTES_MAX or not text:find "^%s*{" then return nil, "expected an object with a name and an email" end
+    if #text > JSON_BYTES_MAX or not text:find "^%s*{" then
+        return nil, "expected an object with a name and an email"
+    end
     local decoded, contact = pcall(require("engine.cjson").decode, text) -- Unlike json, cjson keeps null members.
     local problem = not decoded and "the JSON is not valid" or contact_error(contact)
     if problem then return nil, problem end

@@ -52,7 +52,7 @@ function M.all()
         require = function() return {} end,
     }, { __index = _G })
     local listing <close> = assert(io.popen("ls " .. FILES))
-    for path in listing:lines() do assert(loadfile(path, "t", globals))({}) end
+    for path in listing:lines() do assert(loadfile(path, "t", globals))({ require = globals.require }) end
     table.sort(list, function(a, b) return a.name < b.name end)
     return list
 end
