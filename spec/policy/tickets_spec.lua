@@ -65,7 +65,7 @@ describe("ticket codes", function()
     it("show their holder only the seat, and not the order", function()
         local h = house()
         local code = codes(h, h:grants("book 1 ann A1").order).A1
-        local found = h:as { guest = "bob" }:grants("ticket " .. code, { seat = "A1" })
+        local found = h:as { guest = "bob", access = "operator" }:grants("ticket " .. code, { seat = "A1" })
         assert.is_nil(found.order)
     end)
 
