@@ -401,7 +401,8 @@ function M.install(validated, specs)
         if not code or declared[name] then return ("%s: %s"):format(text, problem or "it is declared twice") end
         declared[name] = code
     end
-    validated.end_code_uses = end_uses -- For src/policy/engine/expire.c.
+    -- hooks_free_codes() in src/policy/rules/order_hooks.c calls this.
+    function validated.free_codes(tx, order) shrink(tx, order, nil, is_live(order) and order) end
     for _, set in pairs(validated.rulesets) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do
         set.codes, set.rules = declared, prepended(RULE, set.rules)

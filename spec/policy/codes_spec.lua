@@ -62,6 +62,15 @@ describe("a voucher", function()
         assert.equal(0, used(h, "S"))
     end)
 
+    it("is free again after a forced cancellation that the policy's cancel hook rejects", function()
+        local h = house(VOUCHER, [[hooks = { cancel = function() deny "too late" end },
+            commands = { command { name = "force", args = { { "order", "order" } },
+                run = function(tx, req) return tx:finish(req.order, "cancelled", nil, { force = true }) end } }]])
+        h:play "o = book 1 ann A1 --code S"
+        h:grants "force $o"
+        assert.equal(0, used(h, "S"))
+    end)
+
     it("must be given again for a late confirmation, and only if it is still free", function()
         local h = house(VOUCHER, "late_confirm = true")
         h:play "a = hold 1 ann A1 --code S"

@@ -24,17 +24,10 @@ static int run_expire_hook(lua_State *L)
 
 static int expire_entry(lua_State *L) { return engine_catch_errors(L, run_expire_hook); }
 
-/* Frees the codes of the order that is being expired, if the policy counts their uses
- * (lua/engine/code_uses.lua). This is a separate step, so that a failing hook cannot undo it. */
 static int free_codes(lua_State *L)
 {
-    struct policy *p = vm_of(L);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].ref);
-    if (lua_getfield(L, -1, "end_code_uses") == LUA_TFUNCTION) {
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-        object_push_order(L, expiring_id(p));
-        lua_call(L, 2, 0);
-    }
+    object_push_order(L, expiring_id(vm_of(L)));
+    hooks_free_codes(L, lua_gettop(L));
     return 0;
 }
 

@@ -187,6 +187,19 @@ void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
+void hooks_free_codes(lua_State *L, int order)
+{
+    const struct policy *p = vm_of(L);
+    int top = lua_gettop(L);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].ref);
+    if (lua_getfield(L, -1, "free_codes") == LUA_TFUNCTION) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_pushvalue(L, order);
+        lua_call(L, 2, 0);
+    }
+    lua_settop(L, top);
+}
+
 /* The arguments of run_one_participant(). */
 struct hook_participant {
     enum hook hook;
@@ -206,6 +219,7 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
 {
     struct policy *p = vm_of(L);
     struct hook_participant one = { hook, removed, 0 };
+    hooks_free_codes(L, order);
     for (; p->active.hooks && one.turn <= p->plugins.hooks_count[hook]; one.turn++) {
         size_t mark = store_tx_mark(p->store);
         lua_pushcfunction(L, run_one_participant);

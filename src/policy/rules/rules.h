@@ -115,6 +115,10 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
 /* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
  * and pushes nothing if there is none. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
+/* Frees the uses of codes that an order no longer needs after it has lost places, if the policy
+ * counts them (lua/engine/code_uses.lua). The order's hook does this too, so call it only before a
+ * hook whose failure would undo the hook's effects but not the change. [-0, +0] */
+void hooks_free_codes(lua_State *L, int order);
 /* Records that `to` was split off `from` without the split hook. If the same call then ends `to`,
  * its hook receives `from` as the order that remains. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);

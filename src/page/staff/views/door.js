@@ -41,7 +41,7 @@ function successPanel(party, count, order, ...more) {
     const name = order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
     if (!party.balance) return resultPanel("go", `Admit ${count}`, name, ...more);
     return resultPanel("due", `Collect ${money(party.balance, party.currency ?? null)}`,
-        h("p", null, `The order is not fully paid. Then admit ${count}.`), name, ...more,
+        h("p", null, `The order is not fully paid. Admit ${count} after the payment.`), name, ...more,
         h("p", null, h("a", { class: "button", href: staffUrl("orders", party.order) }, "View order")));
 }
 
