@@ -93,6 +93,16 @@ for _, release in ipairs(releases) do
         c:ready()
         assert.same(migrated, known_parts(views(), migrated))
         assert.equal("booked", c:must(1, "confirm", ids[5]).status)
+        if not modern then return end
+
+        -- The refund and the names of the seats are stored after the effect that cancels the order.
+        c:must(1, "remove-event", "1", "--cancel-orders")
+        local cancelled = process.wait_for("the webhook reports the cancellation", 20, function()
+            for _, message in ipairs(shop_support.taken(shop)) do
+                if message.data.order == last and message.data.status == "cancelled" then return message.data end
+            end
+        end)
+        assert.same({ { { event = "1", seat = "B1" } }, 1000 }, { cancelled.seats, cancelled.refunds[1].price })
     end)
 end
 
