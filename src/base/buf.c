@@ -77,6 +77,7 @@ void buf_printf(struct buf *b, const char *fmt, ...)
     va_end(again);
 }
 
+/* Appends the low `n` bytes of `v` in little-endian order. */
 static void put_le(struct buf *b, uint64_t v, size_t n)
 {
     if (buf_reserve(b, n)) {
@@ -152,6 +153,7 @@ const uint8_t *reader_raw(struct reader *r, size_t len)
     return p;
 }
 
+/* Reads a little-endian integer of `n` bytes. Returns 0 if the input is too short. */
 static uint64_t get_le(struct reader *r, size_t n)
 {
     const uint8_t *p = reader_raw(r, n);

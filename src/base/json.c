@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 
+/* Appends the JSON escape sequence for a quote, a backslash or a control character. */
 static void put_escape(struct buf *b, unsigned char c)
 {
     static const char hex[] = "0123456789abcdef";

@@ -49,6 +49,8 @@ static enum json_token scan_no_memory(struct json_scan *s)
     return JSON_FAILED;
 }
 
+/* Records a syntax error with its line and column, unless there is an earlier error, and returns
+ * JSON_FAILED. */
 static enum json_token scan_fail(struct json_scan *s, const char *what)
 {
     if (s->state != BROKEN) {
@@ -70,12 +72,14 @@ static void skip_blanks(struct json_scan *s)
     }
 }
 
+/* Returns true if the innermost open container is an object rather than an array. */
 static bool in_object(const struct json_scan *s)
 {
     unsigned level = s->depth - 1;
     return (s->objects[level / 64] >> (level % 64)) & 1;
 }
 
+/* Returns the value of the four hexadecimal digits at `p`, or -1 if there are not four. */
 static int read_hex4(const char *p, const char *end)
 {
     int v = 0;
@@ -204,6 +208,8 @@ static double to_double(const char *text)
     return c_locale == (locale_t)0 ? strtod(text, NULL) : strtod_l(text, NULL, c_locale);
 }
 
+/* Reads a number. It is a JSON_INT if it fits in 64 bits and has no fraction or exponent, and a
+ * JSON_FLOAT otherwise. */
 static enum json_token read_number(struct json_scan *s)
 {
     const char *from = s->p, *p = s->p + (*s->p == '-');
@@ -250,6 +256,7 @@ static enum json_token read_number(struct json_scan *s)
     return JSON_FLOAT;
 }
 
+/* Consumes the literal `w` if the input continues with it, and returns whether it did. */
 static bool read_word(struct json_scan *s, const char *w)
 {
     size_t n = strlen(w);
@@ -260,6 +267,7 @@ static bool read_word(struct json_scan *s, const char *w)
     return true;
 }
 
+/* Consumes the bracket that opens an object or an array, and returns its token. */
 static enum json_token open_level(struct json_scan *s, bool object)
 {
     if (s->depth == JSON_DEPTH_MAX) {
@@ -277,6 +285,7 @@ static enum json_token open_level(struct json_scan *s, bool object)
     return object ? JSON_OBJECT : JSON_LIST;
 }
 
+/* Consumes the bracket that closes the innermost object or array, and returns its token. */
 static enum json_token close_level(struct json_scan *s)
 {
     bool object = in_object(s);
@@ -313,6 +322,7 @@ static const char *explain_start(const struct json_scan *s, const char *wanted)
     return wanted;
 }
 
+/* Reads a scalar value, or the opening bracket of an object or an array. */
 static enum json_token read_value(struct json_scan *s)
 {
     enum json_token token;
@@ -339,6 +349,7 @@ static enum json_token read_value(struct json_scan *s)
     return token;
 }
 
+/* Reads the name of an object member and the colon after it. */
 static enum json_token read_key(struct json_scan *s)
 {
     if (*s->p != '"') {

@@ -33,6 +33,7 @@ static const char *const level_names[] = { "debug", "info", "warn", "error", "no
 
 static const char *const priorities[] = { "<7>", "<6>", "<4>", "<3>", "" };
 
+/* Writes the current UTC time in ISO 8601 format, with milliseconds, and returns its length. */
 static size_t put_time(char *out, size_t cap)
 {
     struct timespec now;

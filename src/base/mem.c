@@ -10,6 +10,7 @@ static _Atomic int64_t live_blocks;
 static _Atomic uint64_t alloc_count;
 static _Atomic uint64_t alloc_fail_at;
 
+/* Counts an allocation, and returns nonzero if it is the one that a test has asked to fail. */
 static int is_test_failure(void)
 {
     uint64_t at = atomic_load_explicit(&alloc_fail_at, memory_order_relaxed);
@@ -75,6 +76,7 @@ char *mem_strndup(const char *s, size_t len)
     return copy;
 }
 
+/* Returns the allocation `p`, or aborts the process if it is NULL. */
 static void *require_memory(void *p, size_t bytes)
 {
     if (p == NULL) {

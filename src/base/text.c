@@ -102,6 +102,8 @@ static const char plain_name[256] = "                                "
                                     "@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\\]^_"
                                     "`abcdefghijklmnopqrstuvwxyz{|}~";
 
+/* Returns true if `s` is 1 to `max` bytes of characters that are allowed in names, and does not
+ * start with '-'. */
 static bool is_name(struct span s, size_t max)
 {
     if (s.len == 0 || s.len > max || s.data[0] == '-') {

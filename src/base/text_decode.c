@@ -16,6 +16,7 @@ struct encoding {
 
 /* ---- UTF-16 and UTF-32 ---- */
 
+/* Detects UTF-16 or UTF-32 from the byte order mark. Returns false if there is no such mark. */
 static bool find_mark(const struct buf *b, struct encoding *found)
 {
     /* UTF-32 is checked first, because its byte order mark starts like that of UTF-16. */
@@ -56,6 +57,7 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     return zeros[0] == 0 || zeros[1] == 0;
 }
 
+/* Reads one UTF-16 or UTF-32 code unit in the encoding's byte order. */
 static uint32_t read_unit(const uint8_t *p, const struct encoding *en)
 {
     uint32_t v = 0;
@@ -122,6 +124,8 @@ static void put_word(const struct buf *b, size_t at, struct buf *word)
     }
 }
 
+/* Reports that the file `name` is not UTF-8, showing the first invalid word as Windows-1252.
+ * Returns ERR_BADARG. */
 static int refuse_code_page(const struct buf *b, const char *name, struct error *e)
 {
     struct span valid = text_utf8_beginning(buf_span(b));
@@ -155,6 +159,8 @@ static bool is_binary(const struct buf *b)
     return false;
 }
 
+/* Converts UTF-16 or UTF-32 `text` to UTF-8 in place. Bytes that are not such text are left
+ * unchanged. */
 static int take_utf16(struct buf *text, const struct encoding *en, struct error *e)
 {
     struct buf out = BUF_INIT;

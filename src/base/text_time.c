@@ -33,6 +33,7 @@ static bool take_any(struct date_text *r, const char *any)
     return true;
 }
 
+/* Consumes one of the characters in `any`, or marks the parse as failed. */
 static void want(struct date_text *r, const char *any)
 {
     r->failed = !take_any(r, any) || r->failed;
@@ -64,6 +65,7 @@ int64_t days_from_civil(int64_t year, int month, int day)
     return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
 }
 
+/* Parses a date of the form YYYY-MM-DD, and returns it as days since 1970-01-01. */
 static int64_t take_days(struct date_text *r)
 {
     static const int month_days[] = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };

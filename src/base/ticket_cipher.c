@@ -87,6 +87,8 @@ static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
     return ok;
 }
 
+/* Writes the ticket code for `id` as groups of digits separated by dashes, without a final NUL.
+ * Returns false if the order ID is invalid or encryption fails. */
 static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *code)
 {
     uint8_t digits[DIGITS];

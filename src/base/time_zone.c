@@ -58,6 +58,7 @@ static const char *zone_folder(void)
     return folder != NULL && folder[0] != 0 ? folder : "/usr/share/zoneinfo";
 }
 
+/* Returns true at most once every RECHECK_MS, when the file should be checked for changes. */
 static bool recheck_is_due(struct cached_file *file)
 {
     struct timespec now;
@@ -70,6 +71,7 @@ static bool recheck_is_due(struct cached_file *file)
     return true;
 }
 
+/* Returns true if two stat() results describe the same version of the same file. */
 static bool is_unchanged(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
@@ -143,6 +145,8 @@ static void parse_index(char *text, const char **names, const char **targets)
     }
 }
 
+/* Reloads the zone names and their link targets if tzdata.zi has changed. After an error, the old
+ * index stays in use. */
 static void refresh_index(void)
 {
     struct cached_file file;
@@ -179,6 +183,7 @@ static int index_find(const char *name)
     return -1;
 }
 
+/* Returns true if the system has a time zone database, by looking for the UTC zone. */
 static bool is_installed(void)
 {
     char path[PATH_MAX];

@@ -19,6 +19,7 @@ static uint32_t big_endian_32(const uint8_t *p)
     return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
+/* Returns the time of transition `i`, in seconds since the Unix epoch. */
 static int64_t transition_time(const struct tzif *z, size_t i)
 {
     const uint8_t *p = z->times + i * z->time_bytes;
@@ -28,6 +29,7 @@ static int64_t transition_time(const struct tzif *z, size_t i)
     return (int64_t)((uint64_t)big_endian_32(p) << 32 | big_endian_32(p + 4));
 }
 
+/* Returns the UTC offset of a local time type, in seconds. */
 static int32_t type_offset(const struct tzif *z, size_t type)
 {
     return (int32_t)big_endian_32(z->types + type * TYPE_BYTES);
@@ -55,6 +57,7 @@ static bool accept_char(struct rule_parser *r, char c)
 
 static void expect_char(struct rule_parser *r, char c) { r->failed |= !accept_char(r, c); }
 
+/* Parses up to three digits. The parse fails if there are none or the value is out of range. */
 static int parse_number(struct rule_parser *r, int min, int max)
 {
     int n = 0, digits = 0;
@@ -91,6 +94,7 @@ static int32_t parse_clock(struct rule_parser *r, int hours_max)
     return negative ? -seconds : seconds;
 }
 
+/* Parses the start or end of daylight saving time in a POSIX TZ rule, such as ",M3.5.0/2". */
 static struct tzif_change parse_change(struct rule_parser *r)
 {
     struct tzif_change change = { .time_s = 2 * 3600 };
@@ -197,6 +201,7 @@ static bool read_block(struct span *rest, size_t time_bytes, struct tzif *z)
     return true;
 }
 
+/* Returns true if all offsets and type indices are in range and the transition times increase. */
 static bool block_is_valid(const struct tzif *z)
 {
     for (size_t i = 0; i < z->type_count; i++) {
