@@ -64,6 +64,7 @@ static int compare_offsets(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+/* Returns true if the peer is a voter that has recently reported its wall clock time. */
 static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->clock_ms != 0 && now_ms(c) - p->clock_ms <= CLOCK_FRESH_MS && is_voter(c, p->node_id);

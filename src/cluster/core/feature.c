@@ -30,6 +30,8 @@ uint32_t feature_supported_level(const struct cluster *c)
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
 }
 
+/* Reports that feature level `needed` exceeds this binary's level `own`. The message starts with
+ * `what`. */
 static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {
     error_set(e, ERR_CONFLICT,

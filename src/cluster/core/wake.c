@@ -20,6 +20,7 @@ void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, in
     cluster_schedule(c);
 }
 
+/* Runs and frees all queued callbacks, including those that are queued in the meantime. */
 static void run_deferred_callbacks(struct cluster *c)
 {
     struct core_state *state = c->core_state;
@@ -70,6 +71,7 @@ bool cluster_is_yielding(const struct cluster *c) { return c->core_state->yieldi
 
 static void on_scheduled(void *arg) { cluster_wake(arg); }
 
+/* Resumes the work loop after it has yielded to the event loop. */
 static void on_yield_timer(void *arg)
 {
     struct cluster *c = arg;

@@ -32,6 +32,8 @@
 /* This delay gives the other nodes time to report their own disks, which they do once a second. */
 #define FULL_MS        3000
 
+/* Returns true if the oldest pending log write has taken so long that the disk counts as
+ * stalled. */
 static bool disk_hangs(const struct cluster *c)
 {
     uint64_t age = appends_age_ms(c);
@@ -85,6 +87,7 @@ static bool disk_stays_full(struct cluster *c)
     return now_ms(c) - state->full_since_ms >= FULL_MS;
 }
 
+/* Returns true if a leadership transfer can start and the last attempt was long enough ago. */
 static bool may_try_transfer(const struct cluster *c)
 {
     return transfer_can_start(c) &&

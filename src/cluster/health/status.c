@@ -33,6 +33,7 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     }
 }
 
+/* Fills `m` with what this node knows about the Raft server `s`, which may be this node. */
 static void fill_member(struct cluster *c, const struct raft_server *s, struct cluster_member *m)
 {
     struct cluster_peer *p = peer_get(c, s->address);
@@ -58,6 +59,7 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     }
 }
 
+/* Lists all members in `out`. The array belongs to the cluster and is valid until the next call. */
 static void fill_members(struct cluster *c, struct cluster_status *out)
 {
     struct health_state *state = c->health_state;

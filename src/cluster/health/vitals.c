@@ -29,6 +29,7 @@
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
+/* Builds the status report that this node sends to the other members. */
 static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
 {
     struct policy_record policy;

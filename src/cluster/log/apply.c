@@ -39,6 +39,8 @@
 #define SLICE_BYTES   (1024 * 1024)
 #define SLICE_NS      2000000
 
+/* Reports a committed entry to the cluster's owner. `mine` is true for a batch that this node
+ * proposed. */
 static void notify_committed(struct cluster *c, uint64_t index, const struct log_entry *e,
                              bool mine)
 {
@@ -226,6 +228,7 @@ static bool apply_one(struct cluster *c)
     return done;
 }
 
+/* Returns true if a committed entry is waiting and nothing prevents applying it now. */
 static bool may_apply(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && !c->log_state->in_apply &&

@@ -13,6 +13,7 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/driver.h"
 
+/* Ends the follower's delay, so that the work loop applies the committed entries. */
 static void on_due(void *cluster)
 {
     struct cluster *c = cluster;

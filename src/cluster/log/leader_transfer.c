@@ -56,6 +56,7 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
     }
 }
 
+/* Ends the leadership transfer, and schedules its callback with `status`. */
 static void transfer_finish(struct cluster *c, int status)
 {
     struct log_state *state = c->log_state;

@@ -109,6 +109,7 @@ static void submit_barrier(struct cluster *c)
     c->log_state->barrier_sent = driver_submit_barrier(c) == 0;
 }
 
+/* Returns true if the leader may have one more batch in flight. */
 static bool pipeline_has_slot(const struct cluster *c)
 {
     return c->log_state->own_count < PIPELINE_ENTRIES_MAX;
@@ -266,6 +267,8 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
     return 0;
 }
 
+/* Submits the open batch to Raft as a log entry, and takes ownership of `entry`. On failure, the
+ * batch's changes to the store are undone. */
 static int propose_batch(struct cluster *c, struct buf *entry, bool internal, struct error *e)
 {
     struct log_state *state = c->log_state;

@@ -50,6 +50,7 @@ bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest)
     return index != 0 && m->index == index;
 }
 
+/* Asks all members for their state digest at the index where this node's digest differed. */
 static void request_digests(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -76,6 +77,7 @@ static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index
     return n;
 }
 
+/* Stops this node from serving requests and voting, and reports `why` to the operator. */
 static void quarantine_enter(struct cluster *c, const char *why)
 {
     struct log_state *state = c->log_state;
@@ -139,6 +141,8 @@ void mismatch_tick(struct cluster *c)
     }
 }
 
+/* Stores the state digest that a peer reported for `index`, and compares the digests known so
+ * far. */
 static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64_t index,
                                uint64_t digest)
 {

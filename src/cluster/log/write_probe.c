@@ -17,6 +17,7 @@
 
 #define REQUESTER_GONE_MS 2000
 
+/* Submits a barrier entry and stores its index. Returns false if that is not possible now. */
 static bool submit_barrier(struct cluster *c, uint64_t *index)
 {
     if (c->log_state->batch || raft_transferee(&c->raft) != 0) {

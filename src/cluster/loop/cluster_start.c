@@ -39,6 +39,8 @@ static unsigned clamp_ms(unsigned least, unsigned ms, unsigned most)
     return ms < most ? ms : most;
 }
 
+/* Copies the options, including their strings, and derives the timer intervals from the election
+ * timeout. */
 static int copy_options(struct cluster *c, const struct cluster_options *o)
 {
     struct loop_state *state = c->loop_state;
@@ -126,6 +128,8 @@ static int load_log(struct cluster *c, const struct journal_recovery *rec, struc
     return 0;
 }
 
+/* Checks that the data directory belongs to this node's address. A new directory is assigned that
+ * address. */
 static int check_identity(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
     c->identity = rec->identity;
@@ -146,6 +150,8 @@ static void on_journal_fatal(void *arg, const struct error *e)
     cluster_fail(c, true, e->code, "%s", e->message);
 }
 
+/* Opens the journal, loads the newest snapshot and the log, and returns the stored Raft term and
+ * vote. */
 static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, struct error *e)
 {
     struct journal_recovery rec;

@@ -21,6 +21,7 @@
  * long. */
 #define TRANSFER_MS_MAX 2000
 
+/* Frees the cluster, and then calls the callback that was given to cluster_stop(). */
 static void free_all(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -77,6 +78,7 @@ static void on_transport_closed(void *arg)
     cluster_schedule(c);
 }
 
+/* Cancels pending reads, snapshots and proposals, and starts closing the transport. */
 static void stop_now(struct cluster *c)
 {
     set_lifecycle(c, LIFECYCLE_STOPPING);

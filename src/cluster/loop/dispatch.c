@@ -27,12 +27,15 @@
 
 /* ---- Transport callbacks --------------------------------------------------------------------- */
 
+/* Returns the cluster ID that the transport announces in handshakes, or 0 while bootstrapping. */
 static uint64_t on_cluster_id(void *arg)
 {
     struct cluster *c = arg;
     return has_cluster(c) ? c->identity.cluster_id : 0;
 }
 
+/* Decides whether an authenticated peer may connect. Returns an error if its node ID, cluster ID or
+ * feature level conflicts with this node's. */
 static int on_admit(void *arg, const struct transport_peer *peer, struct error *e)
 {
     struct cluster *c = arg;
@@ -64,6 +67,8 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     return feature_admit(c, peer, e);
 }
 
+/* Resets a peer's state for a new connection, and sends it the initial frames. `peer` describes the
+ * handshake and may be NULL. */
 static void link_up(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer)
 {
     p->missed_pings = 0;
@@ -105,6 +110,7 @@ static void link_down(struct cluster *c, struct cluster_peer *p, const struct tr
     snapshot_send_abort(p, "the connection was lost");
 }
 
+/* Handles a connection to `address` that was established (`up`) or lost. */
 static void on_link(void *arg, const char *address, bool up, const struct transport_peer *peer,
                     const struct error *why)
 {
@@ -122,6 +128,7 @@ static void on_link(void *arg, const char *address, bool up, const struct transp
     cluster_wake(c);
 }
 
+/* Counts the peers that are neither members nor listed in the profile. */
 static unsigned count_strangers(const struct cluster *c)
 {
     unsigned n = 0;
@@ -162,6 +169,7 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
     return p;
 }
 
+/* Routes a received frame by its channel, and drops it if the sender may not send it. */
 static void on_frame(void *arg, const struct transport_peer *from, enum transport_channel ch,
                      const uint8_t *data, size_t len)
 {

@@ -41,6 +41,8 @@ static const struct number_frame number_frames[] = {
     { WIRE_SNAP_ACK, false, .three = snapshot_send_ack },
 };
 
+/* Decodes a frame of one to three numbers and calls its handler. Returns false if it is malformed
+ * or the sender must be a member and is not. */
 static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const struct number_frame *f,
                             struct reader *r)
 {

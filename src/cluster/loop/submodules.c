@@ -11,12 +11,14 @@
 #include "cluster/reads/reads.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
+/* Advances a pending shutdown after the work loop has run. */
 static void on_work_done(struct cluster *c)
 {
     stop_run(c);
     stop_finish(c);
 }
 
+/* Notifies the submodules of a new Raft role or term. `led` is true if this node was the leader. */
 static void on_state_changed(struct cluster *c, bool led, bool new_term)
 {
     if (new_term) {
@@ -29,6 +31,8 @@ static void on_state_changed(struct cluster *c, bool led, bool new_term)
     }
 }
 
+/* Reports the membership changes of an applied Raft configuration, and reevaluates the running
+ * change. */
 static void on_configuration_applied(struct cluster *c, uint64_t index, struct span before,
                                      struct span after)
 {
@@ -38,6 +42,7 @@ static void on_configuration_applied(struct cluster *c, uint64_t index, struct s
 
 static void on_removed(struct cluster *c) { removed_enter(c, ""); }
 
+/* Stops writing and sending snapshots, because this node's state can no longer be trusted. */
 static void on_quarantined(struct cluster *c)
 {
     snapshot_abandon(c);

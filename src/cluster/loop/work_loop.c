@@ -21,6 +21,7 @@
 #include "cluster/reads/reads.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
+/* Calls the owner's role callback if the role, term or leader has changed since the last call. */
 static void notify_role_change(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -40,6 +41,7 @@ static void notify_role_change(struct cluster *c)
     c->run_again = true;
 }
 
+/* Reports undone batches, a role change and a fatal error, if any, to the cluster's owner. */
 static void notify_owner(struct cluster *c)
 {
     struct error e;
@@ -75,6 +77,7 @@ void work_loop_run(struct cluster *c)
     transfer_run(c);
 }
 
+/* Runs the periodic deadline checks of all submodules, and restarts the timer. */
 static void on_tick(void *arg)
 {
     struct cluster *c = arg;

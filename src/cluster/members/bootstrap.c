@@ -68,6 +68,8 @@ static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 
 /* ---- Hello ------------------------------------------------------------------------ */
 
+/* Returns true if a peer's hello lists the same addresses as this node's profile, in the same
+ * order. */
 static bool same_list(const struct cluster *c, const struct wire_hello *h)
 {
     if (h->nodes_count != c->nodes_count) {
@@ -81,6 +83,7 @@ static bool same_list(const struct cluster *c, const struct wire_hello *h)
     return true;
 }
 
+/* Returns true if the Raft configuration contains the peer, with both its ID and its address. */
 static bool in_conf(const struct raft_configuration *conf, const struct cluster_peer *p)
 {
     for (unsigned i = 0; i < conf->n; i++) {
@@ -114,6 +117,7 @@ static struct span initial_conf_for(const struct cluster *c, const struct cluste
     return found ? first : none;
 }
 
+/* Sends the cluster ID and the encoded initial Raft configuration to a peer. */
 static void send_config(struct cluster *c, struct cluster_peer *p, struct span conf)
 {
     struct buf b = BUF_INIT;
@@ -123,6 +127,8 @@ static void send_config(struct cluster *c, struct cluster_peer *p, struct span c
     peer_send(c, p, &b);
 }
 
+/* Sends a peer this node's bootstrap state and address list, and the initial configuration if the
+ * peer needs it. */
 static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
@@ -167,6 +173,7 @@ void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p)
 
 /* ---- Starting Raft --------------------------------------------------------------------------- */
 
+/* Ends bootstrapping: stores `term` unless it is 0, starts libraft and reconnects to all peers. */
 static void start_raft(struct cluster *c, uint64_t term)
 {
     struct error e = { 0 };
@@ -215,6 +222,8 @@ struct config_write {
     struct journal_entry entry;
 };
 
+/* Starts Raft once the initial configuration is on disk as entry 1, and notifies the peers that are
+ * still bootstrapping. */
 static void on_config_durable(void *arg, int status)
 {
     struct config_write *w = arg;
@@ -274,6 +283,8 @@ static bool has_enough_nodes(const struct cluster *c, size_t others)
            now_ms(c) - c->members_state->bootstrap_since_ms >= MISSING_NODES_GRACE_MS;
 }
 
+/* Counts the peers that can join the new cluster. If `promised` is true, only those that have
+ * agreed to join count. */
 static size_t count_eligible_peers(const struct cluster *c, bool promised)
 {
     size_t n = 0;
@@ -283,6 +294,8 @@ static size_t count_eligible_peers(const struct cluster *c, bool promised)
     return n;
 }
 
+/* Durably records this node as the founder with a random cluster ID, and moves on to asking the
+ * peers to join. */
 static void generate_cluster_id(struct cluster *c)
 {
     struct error e = { 0 };
@@ -346,6 +359,7 @@ static void write_initial_config(struct cluster *c)
     write_config(c, &bytes); /* The others get it only after it is durable here (invariant F3). */
 }
 
+/* Asks each eligible peer to agree to join the new cluster, unless it already has. */
 static void request_promises(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -379,6 +393,8 @@ static void founder_advance(struct cluster *c, bool tick)
 
 /* ---- Frames ------------------------------------------------------------------------------- */
 
+/* Handles a hello from a node that already has a cluster. This node joins if that cluster lists it
+ * as a member. */
 static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
                                  const struct wire_hello *h)
 {

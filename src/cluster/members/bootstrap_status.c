@@ -32,6 +32,7 @@ void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
     buf_free(&there);
 }
 
+/* Appends a peer to the "waiting for ..." text, with the reason why it has not joined. */
 static void describe_missing_peer(const struct cluster *c, const struct cluster_peer *p,
                                   struct buf *out)
 {

@@ -24,6 +24,7 @@
 #define FRESH_MS       3000 /* A hello from the candidate stays valid for this long. */
 #define HELLO_EVERY_MS 300
 
+/* Reports that the change is still waiting to reach the new node, with `text` as the reason. */
 static void report_waiting(struct cluster_change_state *st, const char *text)
 {
     st->stage = STAGE_REACHING;
@@ -31,6 +32,7 @@ static void report_waiting(struct cluster_change_state *st, const char *text)
     st->hint[0] = 0;
 }
 
+/* Reports that the change is waiting for the new node, with a hint to start that node. */
 static void report_not_started(struct cluster_change_state *st, const char *text)
 {
     report_waiting(st, text);

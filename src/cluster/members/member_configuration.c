@@ -95,6 +95,8 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
 
 /* ---- Reporting changes ----------------------------------------------------------------------- */
 
+/* Decodes a Raft configuration. Returns false, leaving `conf` initialized, if the bytes are empty
+ * or invalid. */
 static bool decode_conf(struct span bytes, struct raft_configuration *conf)
 {
     struct raft_buffer b = { (void *)(uintptr_t)bytes.data, bytes.len };
@@ -112,6 +114,8 @@ static const struct raft_server *server_in(const struct raft_configuration *conf
     return NULL;
 }
 
+/* Logs that server `s` has a new role or was removed, and notifies the cluster's owner. `voters` is
+ * the new number of voters. */
 static void report_change(struct cluster *c, uint64_t index, const struct raft_server *s,
                           const char *change, unsigned voters)
 {

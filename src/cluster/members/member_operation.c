@@ -55,6 +55,8 @@ static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
     return time > op->deadline_ms || now > state->timeout_at_ms;
 }
 
+/* Gets the last log index that a member is known to have stored. Returns false if libraft cannot
+ * tell. */
 static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t *match)
 {
     raft_index at = 0;
@@ -65,6 +67,7 @@ static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t 
 
 /* ---- Recording results ----------------------------------------------------------------------- */
 
+/* Proposes the updated membership record, or schedules another attempt. */
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
@@ -72,6 +75,8 @@ static void save_record(struct cluster *c, const struct member_op *op)
     }
 }
 
+/* Adds `result` to the recent results, clears the running change and saves the membership
+ * record. */
 static void end_operation(struct cluster *c, struct member_op *op,
                           const struct member_result *result)
 {
@@ -95,6 +100,8 @@ static void end_successfully(struct cluster *c, struct member_op *op)
 /* Fills `how` with an enum member_failure value and a formatted message. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Fills in the result of a membership change. `failed` is its outcome code, and the format
+ * describes it. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
 {
     va_list args;
@@ -225,6 +232,8 @@ static void step_undo(struct cluster *c, struct member_op *op)
     }
 }
 
+/* Advances the replacement of a node. The new node is added first, unless it has the old node's
+ * address. */
 static void step_replace(struct cluster *c, struct member_op *op)
 {
     bool first = strcmp(op->address, op->old) == 0 && member_by_id(c, op->old_id) != NULL;

@@ -24,12 +24,14 @@
 #define RECORD_NAME    "membership"
 #define RECORD_VERSION 1
 
+/* Reads a length-prefixed string into a NUL-terminated buffer, truncating it if necessary. */
 static void get_text(struct reader *r, char *out, size_t cap)
 {
     struct span s = reader_bytes(r);
     (void)snprintf(out, cap, "%.*s", (int)s.len, s.len > 0 ? s.data : "");
 }
 
+/* Encodes the result of one membership change. */
 static void put_result(struct buf *b, const struct member_result *m)
 {
     buf_put_u64(b, m->id);
@@ -37,6 +39,7 @@ static void put_result(struct buf *b, const struct member_result *m)
     buf_put_span(b, span_of(m->text));
 }
 
+/* Decodes the result of one membership change. */
 static void get_result(struct reader *r, struct member_result *m)
 {
     m->id = reader_u64(r);
@@ -44,6 +47,7 @@ static void get_result(struct reader *r, struct member_result *m)
     get_text(r, m->text, sizeof m->text);
 }
 
+/* Encodes the running membership change, followed by the results of recent ones. */
 static void encode_record(const struct member_op *op, struct buf *b)
 {
     buf_put_u8(b, RECORD_VERSION);
@@ -66,6 +70,7 @@ static void encode_record(const struct member_op *op, struct buf *b)
     }
 }
 
+/* Decodes the membership record. Returns false if it is malformed or has an unknown version. */
 static bool decode_record(struct span bytes, struct member_op *op)
 {
     struct reader r;

@@ -54,6 +54,8 @@ static struct change_request *find_request(struct cluster *c, uint64_t id)
     return a;
 }
 
+/* Returns the request that tracks `change`, creating it on the first poll. Returns NULL if there
+ * are too many requests or memory runs out. */
 static struct change_request *find_or_create_request(struct cluster *c,
                                                      const struct cluster_change *change)
 {
@@ -89,6 +91,7 @@ static void remember_old_leader(struct change_request *a, int stage, const char 
     }
 }
 
+/* Stores the leader's latest response in the request, unless the request has finished. */
 static void update_request_state(struct cluster *c, struct change_request *a,
                                  const struct cluster_change_state *st)
 {
@@ -103,6 +106,8 @@ static void update_request_state(struct cluster *c, struct change_request *a,
     a->state = *st;
 }
 
+/* Sends the change request to the leader, at most every SEND_EVERY_MS. A cancellation is sent
+ * immediately. */
 static void send_to_leader(struct cluster *c, struct change_request *a, bool cancel)
 {
     struct cluster_peer *p = peer_find(c, leader_address(c));
@@ -118,6 +123,7 @@ static void send_to_leader(struct cluster *c, struct change_request *a, bool can
     peer_send(c, p, &b);
 }
 
+/* Evaluates or cancels a change request on this node, which is the leader. */
 static void evaluate_locally(struct cluster *c, struct change_request *a, bool cancel)
 {
     struct cluster_change_state st;
@@ -131,6 +137,7 @@ static void evaluate_locally(struct cluster *c, struct change_request *a, bool c
 
 /* ---- Ending a request locally ---------------------------------------------------------------- */
 
+/* Fails a request with ERR_NOQUORUM. The message says whether the change has already started. */
 static void fail_without_leader(struct change_request *a)
 {
     if (a->logged) {
@@ -145,6 +152,7 @@ static void fail_without_leader(struct change_request *a)
     }
 }
 
+/* Fails a request that has timed out, with an error that depends on how far it got. */
 static void fail_after_deadline(struct change_request *a)
 {
     char why[ERROR_MESSAGE_BYTES];
@@ -200,6 +208,7 @@ static void check_deadlines(struct cluster *c, struct change_request *a)
     }
 }
 
+/* Fails the change and returns true if this node is not serving requests. */
 static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state *st)
 {
     struct error e = { 0 };

@@ -40,6 +40,7 @@ void change_fail(struct cluster_change_state *st, int code, const char *hint, co
     (void)snprintf(st->hint, sizeof st->hint, "%s", hint);
 }
 
+/* Writes the members' addresses as a comma-separated list. */
 static void format_members(const struct cluster *c, char *out, size_t cap)
 {
     size_t used = 0;
@@ -51,6 +52,7 @@ static void format_members(const struct cluster *c, char *out, size_t cap)
     }
 }
 
+/* Fails the change and returns true if no member has this address. */
 static bool reject_if_not_member(const struct cluster *c, const char *address,
                                  struct cluster_change_state *st)
 {
@@ -119,6 +121,8 @@ static int check_quorum(struct cluster *c, const struct raft_server *gone, bool 
     return 0;
 }
 
+/* Returns 0 if a majority of the voters is reachable. Otherwise, fails the change and returns the
+ * error code. */
 static int check_majority(struct cluster *c, struct cluster_change_state *st)
 {
     unsigned quorum = voters_count(c) / 2 + 1;
@@ -164,6 +168,8 @@ static int reject_existing_member(struct cluster *c, const struct raft_server *s
 
 /* ---- Validating each kind of change ---------------------------------------------------------- */
 
+/* Checks that the node at `address` can be added, and stores its identity in `op`. If it cannot be
+ * added now, `st` says why. */
 static int check_add(struct cluster *c, const char *address, struct member_op *op,
                      struct cluster_change_state *st)
 {
@@ -180,6 +186,8 @@ static int check_add(struct cluster *c, const char *address, struct member_op *o
     return rv;
 }
 
+/* Checks that a member can be removed without losing the quorum, and stores its identity in
+ * `op`. */
 static int check_remove(struct cluster *c, const char *address, bool force, struct member_op *op,
                         struct cluster_change_state *st)
 {
@@ -192,6 +200,8 @@ static int check_remove(struct cluster *c, const char *address, bool force, stru
     return check_quorum(c, s, force, st);
 }
 
+/* Checks that the member `old` can be replaced by the node `new`, and stores both identities in
+ * `op`. */
 static int check_replace(struct cluster *c, const char *old, const char *new, bool force,
                          struct member_op *op, struct cluster_change_state *st)
 {
@@ -212,6 +222,8 @@ static int check_replace(struct cluster *c, const char *old, const char *new, bo
 
 /* ---- Leadership transfers, which are not logged ---------------------------------------------- */
 
+/* Validates and starts a leadership transfer, and reports its progress in `st`. An empty `address`
+ * means any other voter. */
 static void respond_to_transfer(struct cluster *c, const char *address,
                                 struct cluster_change_state *st)
 {
@@ -265,6 +277,7 @@ static void format_command(const struct member_op *op, char *out, size_t cap)
     }
 }
 
+/* Starts the requested membership change `a` by proposing it in the membership record. */
 static void begin_operation(struct cluster *c, struct member_op *op, const struct wire_change *a,
                             struct cluster_change_state *st)
 {
@@ -285,6 +298,7 @@ static void begin_operation(struct cluster *c, struct member_op *op, const struc
     c->members_state->due = true;
 }
 
+/* Reports that the request has to wait for the running change `op`. */
 static void report_other_change(const struct member_op *op, struct cluster_change_state *st)
 {
     char command[COMMAND_BYTES];
@@ -293,6 +307,7 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
     st->stage = STAGE_WAITING;
 }
 
+/* Starts undoing the running membership change if it has this ID. */
 static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t id)
 {
     if (op->step == MEMBER_RUNNING && op->id == id) {

@@ -16,6 +16,7 @@
 
 #define NOTICE_DELAY_MS 1
 
+/* Sends the commit index to each follower that has not been sent it yet. */
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;

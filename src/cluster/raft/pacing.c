@@ -30,6 +30,8 @@
  * follow. */
 #define CLIENTS_MS       1000
 
+/* Returns the last log index that a follower is known to have stored, or 0 if this node is not the
+ * leader. */
 static uint64_t match_index(const struct cluster *c, const struct cluster_peer *p)
 {
     raft_index match = 0;
@@ -72,6 +74,7 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
     }
 }
 
+/* Returns the total payload size of the entries in an AppendEntries message. */
 static size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a)
 {
     size_t bytes = 0;
@@ -110,6 +113,7 @@ static bool is_due(const struct cluster *c, const struct cluster_peer *p)
            is_needed_for_commit(c, p);
 }
 
+/* Sets the timer for when the first held-back message is due, or stops it if there is none. */
 static void arm_timer(struct cluster *c)
 {
     uint64_t at = UINT64_MAX, now = now_ms(c);

@@ -24,6 +24,7 @@ static void append_free(struct append *a)
     mem_free(a);
 }
 
+/* Tells libraft that the entries of the oldest pending append are on disk, and frees the append. */
 static void on_append_durable(void *arg, int status)
 {
     struct append *a = arg;

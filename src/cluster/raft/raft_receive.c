@@ -36,6 +36,7 @@
 /* Limits how often invalid messages are logged, because a faulty peer tends to send many. */
 #define REJECTED_LOG_MS 10000
 
+/* Returns the sender's term from a Raft message, or UINT64_MAX for an unknown message type. */
 static uint64_t message_term(const struct raft_message *m)
 {
     switch (m->type) {
@@ -168,6 +169,7 @@ static bool swap_own_role(struct cluster *c, int from, int to)
     return false;
 }
 
+/* Replaces libraft's current configuration with an empty one. */
 static void clear_conf(struct cluster *c)
 {
     raft_configuration_close(&c->raft.configuration);

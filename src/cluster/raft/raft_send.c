@@ -47,6 +47,7 @@ static void outbox_put(struct cluster *c, const char *address, struct buf *frame
     QUEUE_PUSH(&state->outbox, o, next);
 }
 
+/* Sends the messages that were waiting for the term and vote to reach the disk. */
 static void on_vote_durable(void *arg, int status)
 {
     struct cluster *c = arg;

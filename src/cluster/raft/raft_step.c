@@ -61,6 +61,7 @@ static bool event_is_stale(const struct cluster *c, const struct raft_event *eve
            (m->type == RAFT_INSTALL_SNAPSHOT && m->install_snapshot.term < c->raft.current_term);
 }
 
+/* Records libraft's new role and term, and announces the change to the other submodules. */
 static void state_changed(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -72,6 +73,8 @@ static void state_changed(struct cluster *c)
     c->announce->state_changed(c, led, new_term);
 }
 
+/* Passes one event to libraft and performs the updates that it returns. Returns 0 or a libraft
+ * error code. */
 static int run_step(struct cluster *c, struct raft_event *event)
 {
     struct driver_state *state = c->driver_state;

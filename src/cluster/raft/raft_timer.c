@@ -65,6 +65,7 @@ static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
     return late;
 }
 
+/* Delivers a timeout event to libraft when an election or heartbeat is due. */
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;

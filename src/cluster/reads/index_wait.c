@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 
+/* Orders the heap of waits by log index. */
 static bool has_lower_index(const void *context, const void *a, const void *b)
 {
     (void)context;
@@ -74,6 +75,7 @@ void index_waits_cancel(struct cluster *c)
     *h = (struct index_waits){ 0 };
 }
 
+/* Makes space in the heap for one more wait. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int reserve_slot(struct index_waits *h)
 {
     if (h->count >= INDEX_WAITS_MAX) {

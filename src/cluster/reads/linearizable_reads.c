@@ -40,6 +40,7 @@ static void send_round(struct cluster *c)
     }
 }
 
+/* Starts a new round of asking the voters to confirm that this node is still the leader. */
 static void open_round(struct cluster *c)
 {
     c->reads_state->round++;
@@ -47,6 +48,8 @@ static void open_round(struct cluster *c)
     send_round(c);
 }
 
+/* Returns true if a majority of the voters has confirmed this node's leadership in the current
+ * round. */
 static bool round_has_majority(const struct cluster *c)
 {
     unsigned n = is_voter(c, c->raft.id) ? 1 : 0;

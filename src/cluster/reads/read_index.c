@@ -47,6 +47,7 @@ struct peer_index_request {
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
+/* Calls a read index request's callback with its result, and frees the request. */
 static void complete_request(void *arg, int status)
 {
     struct index_request *a = arg;
@@ -54,6 +55,7 @@ static void complete_request(void *arg, int status)
     mem_free(a);
 }
 
+/* Removes a request from the pending list, and schedules its callback with `status`. */
 static void finish_request(struct index_request *a, int status)
 {
     a->status = status;
@@ -61,6 +63,7 @@ static void finish_request(struct index_request *a, int status)
     cluster_defer_callback(a->c, complete_request, a, status);
 }
 
+/* Finishes a request when its read index has been applied locally or the wait has failed. */
 static void on_applied(void *arg, int status)
 {
     struct index_request *a = arg;
@@ -75,6 +78,7 @@ static void wait_until_applied(struct index_request *a, uint64_t index)
     cluster_wait_index(a->c, index, APPLY_TIMEOUT_MS, on_applied, a);
 }
 
+/* Continues a local request once this node has confirmed its own leadership, or has failed to. */
 static void on_own_read(void *arg, int status)
 {
     struct index_request *a = arg;
@@ -150,6 +154,7 @@ void read_index_cancel(struct cluster *c)
 
 /* ---- Between nodes ------------------------------------------------------------------------ */
 
+/* Sends the read index to the peer that requested it, if this node's leadership was confirmed. */
 static void on_read_for_peer(void *arg, int status)
 {
     struct peer_index_request *x = arg;

@@ -35,6 +35,7 @@ struct backup_file {
     struct error error;
 };
 
+/* Reports the backup's result to its callback, and frees `f`. */
 static void end_backup(struct backup_file *f, int status, const struct error *e)
 {
     if (status == 0) {
@@ -55,6 +56,8 @@ static void end_backup(struct backup_file *f, int status, const struct error *e)
 
 /* ---- On the background thread ---------------------------------------------------------------- */
 
+/* Creates the backup directory and the temporary .part file. Fails if the final file already
+ * exists. */
 static int open_part(struct backup_file *f, struct error *e)
 {
     const struct env_ops *ops = f->c->env->ops;
@@ -80,6 +83,8 @@ struct siblings {
     unsigned count;
 };
 
+/* Counts the directory entry `other` if its name differs from the backup's only in digits, and
+ * tracks the oldest such name. */
 static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
@@ -119,6 +124,7 @@ static void remove_oldest(const struct backup_file *f)
     }
 }
 
+/* Syncs the temporary file, renames it to its final name and prunes old backups. */
 static int finish_file(struct backup_file *f, struct error *e)
 {
     const struct env_ops *ops = f->c->env->ops;
@@ -166,6 +172,8 @@ static void run_job(struct env_job *job)
 
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last);
 
+/* Requests the next piece of the backup after a write, or ends the backup after the last piece or
+ * an error. */
 static void on_job_done(struct env_job *job)
 {
     struct backup_file *f = job->arg;
@@ -179,6 +187,7 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
+/* Starts the background job that writes the current piece of the backup. */
 static void start_job(struct backup_file *f)
 {
     f->c->jobs++;
@@ -186,6 +195,8 @@ static void start_job(struct backup_file *f)
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
+/* Takes over the next piece of the backup stream, or its error, and passes it to the background
+ * job. */
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last)
 {
     struct backup_file *f = arg;
@@ -204,6 +215,7 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
     start_job(f);
 }
 
+/* Returns true if `name` is a plain file name that is not hidden and does not end in ".part". */
 static bool name_ok(struct span name)
 {
     bool ok = name.len > 0 && name.len <= FILE_NAME_BYTES_MAX && name.data[0] != '.';

@@ -80,6 +80,7 @@ static bool destroy_if_freed(struct cluster_backup *b)
     return false;
 }
 
+/* Ends the backup, and passes the error to the waiting callback if there is one. */
 static void deliver_error(struct cluster_backup *b, int code, const struct error *e)
 {
     cluster_backup_cb cb = b->cb;
@@ -90,6 +91,7 @@ static void deliver_error(struct cluster_backup *b, int code, const struct error
     }
 }
 
+/* Ends the backup with a message and a hint that explain `code` to the operator. */
 static void fail_backup(struct cluster_backup *b, int code)
 {
     struct error e;
@@ -120,6 +122,7 @@ static void fail_backup(struct cluster_backup *b, int code)
 
 /* ---- Reading the snapshot file --------------------------------------------------------------- */
 
+/* Appends the backup's header, taking the time and digest from the first bytes of the snapshot. */
 static void put_backup_header(struct cluster_backup *b)
 {
     struct store_snapshot_facts facts;
@@ -190,6 +193,7 @@ static bool restart_with_new_snapshot(struct cluster_backup *b)
     return true;
 }
 
+/* Delivers the piece that the background job has read, or handles its error. */
 static void on_job_done(struct env_job *job)
 {
     struct cluster_backup *b = job->arg;
@@ -214,6 +218,7 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
+/* Starts a background job that reads the next piece of the backup from the snapshot file. */
 static void read_piece(struct cluster_backup *b)
 {
     struct cluster *c = b->c;
@@ -262,6 +267,7 @@ static void get_recent_snapshot(struct cluster_backup *b)
     cluster_snapshot(b->c, on_snapshot, b);
 }
 
+/* Continues the backup when the snapshot that it waited for has been written or has failed. */
 static void on_snapshot(void *arg, int status)
 {
     struct cluster_backup *b = arg;
@@ -278,6 +284,7 @@ static void on_snapshot(void *arg, int status)
     }
 }
 
+/* Receives the log index that the backup must include, and looks for a snapshot that covers it. */
 static void on_index(void *arg, int status, uint64_t index)
 {
     struct cluster_backup *b = arg;
@@ -292,6 +299,7 @@ static void on_index(void *arg, int status, uint64_t index)
     get_recent_snapshot(b);
 }
 
+/* Starts a backup of this node's own state, without asking the leader whether it is current. */
 static void begin_local(void *arg, int status)
 {
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);

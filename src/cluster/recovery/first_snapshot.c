@@ -20,6 +20,8 @@
 /* The store keeps indices in 48 bits, and the new cluster needs room to grow. */
 #define FIRST_INDEX_MAX (UINT64_C(1) << 47)
 
+/* Chooses the snapshot's log index, which is derived from the wall clock and is always above
+ * `last`. */
 static int choose_index(struct env *env, uint64_t last, uint64_t *index, struct error *e)
 {
     uint64_t now = env->ops->wall_ms(env);
@@ -33,6 +35,7 @@ static int choose_index(struct env *env, uint64_t last, uint64_t *index, struct 
     return 0;
 }
 
+/* Encodes snapshot metadata whose Raft configuration has this node as the only voter. */
 static int put_configuration(const struct first_snapshot *o, uint64_t index, struct buf *meta,
                              struct error *e)
 {
@@ -56,6 +59,8 @@ struct pieces {
     bool done;
 };
 
+/* Returns the next chunk of the encoded store to the snapshot writer. A length of 0 marks the
+ * end. */
 static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error *e)
 {
     struct pieces *p = arg;

@@ -26,6 +26,8 @@
     "the state does not match the log; move the directory away and rebuild the node from the "     \
     "others: usher node --id N --rebuild"
 
+/* Adds an error to the inspection's list of damage. `fmt` names the damaged item, with one %llu for
+ * its index `at`. */
 static void record_damage(struct journal_inspection *in, const char *fmt, uint64_t at,
                           const struct error *why)
 {
@@ -37,6 +39,7 @@ static void record_damage(struct journal_inspection *in, const char *fmt, uint64
     journal_inspection_damaged(in, &e);
 }
 
+/* Remembers an encoded Raft configuration and its log index as the newest one found. */
 static void store_conf(struct cluster_inspection *out, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&out->conf);

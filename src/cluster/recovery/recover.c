@@ -27,6 +27,7 @@
 
 /* ---- Inspecting ------------------------------------------------------------------------------ */
 
+/* Gets the index and term of the last entry, from the log or else from the snapshot. */
 static void last_log_position(const struct journal_recovery *rec, uint64_t *index, uint64_t *term)
 {
     *index = rec->snapshot_index;
@@ -40,6 +41,8 @@ static void last_log_position(const struct journal_recovery *rec, uint64_t *inde
     }
 }
 
+/* Lists the members of the last Raft configuration in `out`. Fails if this node is not one of
+ * them. */
 static int read_members(const struct cluster_inspection *state, struct recover_facts *out,
                         struct error *e)
 {
@@ -72,6 +75,8 @@ static int read_members(const struct cluster_inspection *state, struct recover_f
     return 0;
 }
 
+/* Replays a data directory and summarizes it in `out`. Fails if the directory cannot be used for a
+ * recovery. */
 static int read_facts(struct journal_inspection *in, struct cluster_inspection *state,
                       struct recover_facts *out, struct error *e)
 {
@@ -135,6 +140,7 @@ struct recover_write {
     void *arg;
 };
 
+/* Frees the recovery and calls its completion callback once the journal has closed. */
 static void on_closed(void *arg)
 {
     struct recover_write *w = arg;
@@ -144,12 +150,14 @@ static void on_closed(void *arg)
     done(done_arg);
 }
 
+/* Stores a fatal journal error in the recovery's result. */
 static void on_fatal(void *arg, const struct error *e)
 {
     struct recover_write *w = arg;
     w->result->error = *e;
 }
 
+/* Records whether the old log was removed, and closes the journal. */
 static void on_restarted(void *arg, int status)
 {
     struct recover_write *w = arg;
@@ -160,6 +168,8 @@ static void on_restarted(void *arg, int status)
     journal_close(w->journal, on_closed, w);
 }
 
+/* Turns the data directory into a new one-node cluster, provided that it still matches the
+ * inspection `f`. On success, on_restarted() continues. */
 static int write_all(struct env *env, struct recover_write *w, const struct recover_facts *f,
                      struct store *store, const struct journal_recovery *rec, struct error *e)
 {

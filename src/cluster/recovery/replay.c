@@ -51,6 +51,7 @@ struct state_job {
 /* The snapshot is loaded in pieces of this size, each of which takes a few dozen microseconds. */
 #define PIECE_BYTES (16 * 1024)
 
+/* Feeds the snapshot file to `loader`. `piece` is a scratch buffer of PIECE_BYTES. */
 static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8_t *piece)
 {
     struct journal_snapshot_reader *r = NULL;
@@ -71,6 +72,8 @@ static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8
     return rc;
 }
 
+/* Builds a store from the snapshot on a background thread, or an empty store if there is no
+ * snapshot. */
 static void run_job(struct env_job *job)
 {
     struct state_job *s = job->arg;
@@ -91,6 +94,7 @@ static void run_job(struct env_job *job)
     mem_free(piece);
 }
 
+/* Passes the loaded store or the error to the callback, and frees the job. */
 static void on_job_done(struct env_job *job)
 {
     struct state_job *s = job->arg;

@@ -26,6 +26,7 @@ struct restore {
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
+/* Reads the rest of a backup into a new store. */
 static int load_store(struct backup_reader *r, struct store **out, struct error *e)
 {
     struct store_loader *loader = store_load_begin();
@@ -44,6 +45,7 @@ static int load_store(struct backup_reader *r, struct store **out, struct error 
     return rc;
 }
 
+/* Checks the digest, feature level and invariants of a store that was loaded from a backup. */
 static int check_backup(const char *file, struct store *s, struct restore_result *result,
                         struct error *e)
 {
@@ -96,12 +98,14 @@ int restore_verify(struct env *env, const char *file, struct restore_result *res
 
 /* ---- The directory -------------------------------------------------------------------------- */
 
+/* Counts one directory entry in the size_t that `arg` points to. */
 static void count_name(void *arg, const char *name)
 {
     (void)name;
     ++*(size_t *)arg;
 }
 
+/* Returns 0 if `dir` is empty or does not exist, and an error otherwise. */
 static int check_empty(struct env *env, const char *dir, struct error *e)
 {
     size_t names = 0;
@@ -137,6 +141,7 @@ static int fill_directory(struct restore *x, struct store *store, const char *ad
     return rc != 0 ? rc : journal_set_identity(x->journal, id, e);
 }
 
+/* Continues the restore once the journal has closed. */
 static void on_closed(void *arg)
 {
     struct restore *x = arg;
@@ -146,6 +151,7 @@ static void on_closed(void *arg)
 
 static void on_fatal(void *arg, const struct error *e) { (void)arg, (void)e; }
 
+/* Returns `a` followed by `b` as a new string, without adding a separator. */
 static char *join_path(const char *a, const char *b)
 {
     size_t len = strlen(a) + strlen(b) + 1;
@@ -154,6 +160,7 @@ static char *join_path(const char *a, const char *b)
     return s;
 }
 
+/* Allocates the state of a restore into `dir`, which is built in DIR.restoring first. */
 static struct restore *restore_new(struct env *env, const char *dir)
 {
     struct restore *x = mem_must_alloc(sizeof *x);
@@ -172,6 +179,7 @@ static void restore_free(struct restore *x)
     mem_free(x);
 }
 
+/* Removes one file from the restore's temporary directory, ignoring errors. */
 static void remove_name(void *arg, const char *name)
 {
     struct restore *x = arg;

@@ -91,11 +91,13 @@ static void receiving_free(struct snapshot_receiving *r)
     mem_free(r);
 }
 
+/* Returns true while a chunk is being parsed or written, or the file is being finalized. */
 static bool is_busy(const struct snapshot_receiving *r)
 {
     return r->feeding || r->writing || r->finishing;
 }
 
+/* Tells the sender how much of the snapshot has been processed, and the state of the transfer. */
 static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
 {
     struct cluster_peer *p = peer_find(r->c, r->address);
@@ -120,6 +122,7 @@ void snapshot_receive_abort(struct cluster *c)
     }
 }
 
+/* Logs why the incoming snapshot is dropped, notifies the sender and aborts the transfer. */
 static void fail_transfer(struct snapshot_receiving *r, const char *why)
 {
     if (log_allowed(&r->c->snapshot_state->recv_log, now_ms(r->c), DROP_LOG_MS)) {
@@ -132,6 +135,7 @@ static void fail_transfer(struct snapshot_receiving *r, const char *why)
 
 /* ---- Passing the complete snapshot to libraft ------------------------------------------------ */
 
+/* Offers a fully received snapshot to libraft as an InstallSnapshot message. */
 static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *r)
 {
     struct raft_message m = { .type = RAFT_INSTALL_SNAPSHOT };
@@ -162,6 +166,7 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     }
 }
 
+/* Acknowledges and installs the snapshot once its file has been synced and renamed. */
 static void on_finished(void *arg, int status)
 {
     struct snapshot_receiving *r = arg;
@@ -268,6 +273,7 @@ static void on_step_done(struct snapshot_receiving *r)
     cluster_wake(c);
 }
 
+/* Continues the transfer after a chunk has been written to the file. */
 static void on_written(void *arg, int status)
 {
     struct snapshot_receiving *r = arg;
@@ -298,6 +304,7 @@ static void run_feed(struct env_job *job)
     }
 }
 
+/* Continues the transfer after the background job has parsed a chunk. */
 static void on_feed_done(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
@@ -309,6 +316,7 @@ static void on_feed_done(struct env_job *job)
     on_step_done(r);
 }
 
+/* Starts the background job that feeds the current chunk to the store loader. */
 static void start_feed(struct snapshot_receiving *r)
 {
     r->feeding = true;

@@ -90,6 +90,7 @@ void snapshot_send_stop_leading(struct cluster *c)
     }
 }
 
+/* Delays the next snapshot transfer to a peer, with exponential backoff. */
 static void pause_sending(struct cluster *c, struct cluster_peer *p)
 {
     uint64_t pause = p->send_pause_ms == 0 ? c->election_ms : p->send_pause_ms * 2;
@@ -120,6 +121,8 @@ void snapshot_send_progress(const struct cluster_peer *p, uint64_t *sent, uint64
 
 /* ---- Reading the file on a background thread ------------------------------------------------- */
 
+/* Reads the next part of the snapshot file into a WIRE_SNAP_CHUNK frame. An empty chunk marks the
+ * end. */
 static void read_chunk(struct snapshot_sending *s)
 {
     buf_clear(&s->chunk);
@@ -139,6 +142,8 @@ static void read_chunk(struct snapshot_sending *s)
     s->chunk.data[last_at] = s->end ? 1 : 0;
 }
 
+/* Opens the snapshot file on the first run, and reads one chunk on each later run. It runs on a
+ * background thread. */
 static void run_job(struct env_job *job)
 {
     struct snapshot_sending *s = job->arg;
@@ -153,6 +158,7 @@ static void run_job(struct env_job *job)
 
 static void start_job(struct snapshot_sending *s);
 
+/* Sends the frame that announces the snapshot to the follower. */
 static void send_begin(struct snapshot_sending *s)
 {
     struct buf b = BUF_INIT;
@@ -169,6 +175,8 @@ static void send_begin(struct snapshot_sending *s)
              (unsigned long long)s->bytes, s->peer->address);
 }
 
+/* Aborts a transfer whose snapshot file could not be read, and backs off if the error may be
+ * temporary. */
 static void on_unreadable(struct snapshot_sending *s)
 {
     struct cluster *c = s->c;
@@ -182,6 +190,7 @@ static void on_unreadable(struct snapshot_sending *s)
     snapshot_send_abort(s->peer, NULL);
 }
 
+/* Sends what the background job has read from the snapshot file, and starts the next read. */
 static void on_job_done(struct env_job *job)
 {
     struct snapshot_sending *s = job->arg;

@@ -54,6 +54,7 @@ struct snapshot_taking {
     bool last;
 };
 
+/* Returns how much the log must grow before a snapshot is taken automatically. */
 static uint64_t trigger_bytes(const struct cluster *c)
 {
     if (c->o.snapshot_bytes != 0) {
@@ -67,6 +68,7 @@ static uint64_t bytes_since_snapshot(const struct cluster *c)
     return applied_bytes(c) - c->snapshot_state->bytes_before;
 }
 
+/* Schedules the callbacks of all callers that are waiting for a snapshot, with `status`. */
 static void complete_waiters(struct cluster *c, int status)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -143,12 +145,15 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
              (unsigned long long)s->index, (unsigned long long)s->bytes, c->log.count);
 }
 
+/* Makes a failed snapshot due again after RETRY_MS. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
 
+/* Compacts the log once the snapshot file is durable, or schedules a retry, and notifies the
+ * waiting callers. */
 static void on_finished(void *arg, int status)
 {
     struct snapshot_taking *s = arg;
@@ -171,6 +176,7 @@ static void on_finished(void *arg, int status)
 
 static void write_slice(struct snapshot_taking *s);
 
+/* Releases the store's snapshot and abandons the partly written file. */
 static void drop_files(struct snapshot_taking *s)
 {
     if (s->snap != NULL) {
@@ -191,6 +197,7 @@ static void fail_snapshot(struct snapshot_taking *s, int status)
     snapshot_abandon(s->c);
 }
 
+/* Continues with the next slice of the snapshot after the journal has accepted one. */
 static void on_written(void *arg, int status)
 {
     struct snapshot_taking *s = arg;
@@ -209,6 +216,8 @@ static void on_written(void *arg, int status)
     cluster_wake(c);
 }
 
+/* Releases the store's snapshot after the last slice, and asks the journal to sync and rename the
+ * file. */
 static void finish_file(struct snapshot_taking *s)
 {
     struct journal_snapshot_writer *w = s->writer;
@@ -243,6 +252,7 @@ static void write_slice(struct snapshot_taking *s)
     journal_snapshot_write(s->writer, &b, on_written, s);
 }
 
+/* Starts writing a snapshot of the applied state. Returns 0 or ERR_NOMEM. */
 static int begin_snapshot(struct cluster *c)
 {
     struct error e = { 0 };
@@ -287,6 +297,8 @@ void snapshot_abandon(struct cluster *c)
     }
 }
 
+/* Returns true if a snapshot can start now, and there are new entries or the last snapshot is
+ * damaged. */
 static bool can_begin(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
@@ -357,6 +369,8 @@ void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
 
 /* ---- Loading at startup ---------------------------------------------------------------------- */
 
+/* Replaces the cluster's store with the contents of a snapshot file. After an error, the store is
+ * unchanged. */
 static int load_store_from_snapshot(struct cluster *c, struct journal_snapshot_reader *r,
                                     struct error *e)
 {

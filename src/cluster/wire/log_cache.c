@@ -12,6 +12,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 
+/* Wraps the allocation `base` in a reference-counted payload. `of_raft` is true if libraft's
+ * allocator made it. */
 static struct log_payload *payload_new(void *base, bool of_raft)
 {
     struct log_payload *p = mem_must_alloc(sizeof *p);
@@ -55,6 +57,7 @@ void log_cache_init(struct log_cache *l)
     l->first = 1;
 }
 
+/* Returns the entry at position `i`, counted from the oldest cached entry. */
 static struct log_entry *slot_at(const struct log_cache *l, size_t i)
 {
     return &l->slots[(l->front + i) % l->cap];

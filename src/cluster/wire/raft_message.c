@@ -40,11 +40,13 @@ _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits
 
 /* ---- Encoding ------------------------------------------------------------------- */
 
+/* Appends two boolean fields as one byte. */
 static void put_flags(struct buf *out, bool a, bool b)
 {
     buf_put_u8(out, (uint8_t)((a ? FLAG_A : 0) | (b ? FLAG_B : 0)));
 }
 
+/* Encodes an AppendEntries message with as many of its entries as fit within the message limits. */
 static int put_append_entries(const struct raft_append_entries *m, struct buf *out)
 {
     unsigned n = 0;
@@ -96,6 +98,7 @@ static int put_install_snapshot(const struct raft_install_snapshot *m, struct bu
     return 0;
 }
 
+/* Encodes the fields of a Raft message that follow its version and type. */
 static int put_body(const struct raft_message *m, struct buf *out)
 {
     switch (m->type) {
@@ -230,6 +233,7 @@ static int malformed(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "raft message: %s", what);
 }
 
+/* Reads two boolean fields from one byte. Returns false if any other bit is set. */
 static bool get_flags(struct reader *r, bool *a, bool *b)
 {
     uint8_t flags = reader_u8(r);
@@ -328,6 +332,8 @@ static int check_entries(struct reader heads, unsigned n, const struct raft_appe
     return reader_left(&payloads) == 0 ? 0 : malformed(e, "bytes left over");
 }
 
+/* Decodes and validates an AppendEntries message. The entries and their payloads are allocated with
+ * raft_malloc(). */
 static int get_append_entries(struct reader *r, struct raft_append_entries *m, struct error *e)
 {
     m->version = VERSION_APPEND_ENTRIES;
@@ -379,6 +385,8 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
     return 0;
 }
 
+/* Decodes and validates an InstallSnapshot message, which has a configuration but no snapshot
+ * data. */
 static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *m, struct error *e)
 {
     m->version = VERSION_INSTALL;
