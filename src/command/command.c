@@ -22,6 +22,7 @@ static const char *const read_names[] = { NULL, "local", "linearizable" };
 static const char *const reserved[] = { "request",   "dry-run", "dry_run",     "min-index",
                                         "min_index", "local",   "linearizable" };
 
+/* Returns the position of `name` in a NULL-terminated list, or -1. */
 static int name_index(const char *const *names, struct span name)
 {
     for (int i = 0; names[i] != NULL; i++) {
@@ -83,6 +84,8 @@ static void free_list(char **list)
     mem_free(list);
 }
 
+/* Frees the part of a command definition that describes its use by shop guests. `guest` may be
+ * NULL. */
 static void free_guest(struct guest_def *guest)
 {
     if (guest != NULL) {
@@ -148,6 +151,7 @@ static bool name_ok(const char *name)
     return true;
 }
 
+/* Checks that an argument's default, if it has one, is a valid value of its type. */
 static int check_default(const struct arg_def *a, struct error *e)
 {
     if (a->dflt == NULL) {
@@ -161,6 +165,7 @@ static int check_default(const struct arg_def *a, struct error *e)
     return rc;
 }
 
+/* Validates the names, order, choices and defaults of a command's arguments. */
 static int check_args(const struct command_def *def, struct error *e)
 {
     bool options = false;
@@ -333,6 +338,8 @@ void command_usage(const struct command_def *def, struct buf *out)
     }
 }
 
+/* Appends a JSON member whose value is a NULL-terminated list of strings. NULL gives an empty
+ * array. */
 static void put_list(struct buf *out, const char *key, char **list)
 {
     json_put_key(out, key);
@@ -344,6 +351,7 @@ static void put_list(struct buf *out, const char *key, char **list)
     buf_put_u8(out, ']');
 }
 
+/* Appends the JSON object that describes one argument of a command. */
 static void put_arg(struct buf *out, const struct arg_def *a)
 {
     json_put_comma(out);
@@ -373,6 +381,8 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     buf_put_u8(out, '}');
 }
 
+/* Appends the JSON members that summarize a command: its names, access level, usage and
+ * arguments. */
 static void put_brief_fields(struct buf *out, const struct command_def *def)
 {
     struct buf usage = BUF_INIT;
@@ -404,6 +414,7 @@ void command_brief_json(const struct command_def *def, struct buf *out)
     buf_put_u8(out, '}');
 }
 
+/* Appends a JSON string member, unless `text` is NULL. */
 static void put_optional(struct buf *out, const char *key, const char *text)
 {
     if (text != NULL) {
@@ -411,6 +422,7 @@ static void put_optional(struct buf *out, const char *key, const char *text)
     }
 }
 
+/* Appends the JSON member "errors", which maps the command's error codes to their descriptions. */
 static void put_errors(struct buf *out, const struct command_def *def)
 {
     json_put_key(out, "errors");

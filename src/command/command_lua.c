@@ -24,6 +24,7 @@ struct reading {
 
 /* ---- Members ------------------------------------------------------------------------- */
 
+/* Returns a heap copy of the Lua string at `index`. Raises an error if memory runs out. */
 static char *copy_text(lua_State *L, int index)
 {
     size_t len;
@@ -55,6 +56,7 @@ static char *text_member(lua_State *L, int t, const char *name)
     return copy;
 }
 
+/* Returns true if the field `name` of the table at index `t` is neither nil nor false. */
 static bool flag_member(lua_State *L, int t, const char *name)
 {
     lua_getfield(L, t, name);
@@ -129,6 +131,7 @@ static int word_member(lua_State *L, int t, const char *name, int (*parse)(struc
     return value;
 }
 
+/* Returns the read consistency level that `s` names, or -1. */
 static int read_parse(struct span s)
 {
     if (span_is(s, "local")) {
@@ -137,6 +140,7 @@ static int read_parse(struct span s)
     return span_is(s, "linearizable") ? READ_LINEARIZABLE : -1;
 }
 
+/* Returns the command kind that `s` names, or -1. */
 static int kind_parse(struct span s)
 {
     if (span_is(s, "transaction")) {
@@ -147,6 +151,8 @@ static int kind_parse(struct span s)
 
 /* ---- Arguments -------------------------------------------------------------------------- */
 
+/* Adds an empty argument to the definition and returns it. Raises an error if there are too
+ * many. */
 static struct arg_def *new_arg(lua_State *L, struct command_def *def)
 {
     if (def->args_count == ARGS_MAX) {
@@ -477,6 +483,8 @@ static char *text_or(lua_State *L, const char *name, const char *otherwise)
     return text;
 }
 
+/* Checks the keys of the command table at index 1, and copies its name, group, summary, example and
+ * aliases. */
 static void read_strings(lua_State *L, struct command_def *def)
 {
     static const char *const keys[] = { "name",         "aliases",     "group",    "kind",

@@ -57,6 +57,7 @@ static int run_module(lua_State *L)
     return 1;
 }
 
+/* Implements `require` for the compiled-in Lua modules. */
 static int require_module(lua_State *L)
 {
     luaL_requiref(L, luaL_checkstring(L, 1), run_module, 0);

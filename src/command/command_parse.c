@@ -57,6 +57,7 @@ static int add_usage(struct parse *p, int code)
 
 /* ---- argv ---------------------------------------------------------------- */
 
+/* Appends an argument to the call's encoded arguments, and returns the copy. */
 static struct span put_word(struct parse *p, struct span word)
 {
     struct buf *b = &p->call->argv;
@@ -84,6 +85,7 @@ _Static_assert(REQUEST_ARGS_MAX < 1 << 14, "the count of words is kept in two va
 
 /* ---- Values -------------------------------------------------------------- */
 
+/* Validates `text` as a value of the argument `def`, and stores it in `v`. */
 static int put_value(struct parse *p, struct call_value *v, const struct arg_def *def,
                      struct span text)
 {
@@ -96,6 +98,7 @@ static int put_value(struct parse *p, struct call_value *v, const struct arg_def
     return 0;
 }
 
+/* Assigns `text` to the next positional argument. Fails if the command takes no more. */
 static int take_positional(struct parse *p, struct span text)
 {
     if (p->positional == p->end || p->positional->option) {
@@ -110,6 +113,7 @@ static int take_positional(struct parse *p, struct span text)
 
 /* ---- Options ------------------------------------------------------------- */
 
+/* Compares two option names, treating '_' and '-' as the same character. */
 static bool name_is(struct span given, const char *name)
 {
     size_t i = 0;
@@ -122,6 +126,8 @@ static bool name_is(struct span given, const char *name)
     return i == given.len && name[i] == 0;
 }
 
+/* Gets an option's value: `inlined`, the text after '=', if there is one, and otherwise the next
+ * argument. */
 static int option_value(struct parse *p, struct span name, struct span inlined, struct span *value)
 {
     if (inlined.data != NULL) {
@@ -136,6 +142,7 @@ static int option_value(struct parse *p, struct span name, struct span inlined, 
     return 0;
 }
 
+/* Returns the option whose name is most similar to a misspelled one, or NULL if none is close. */
 static const char *nearest_option(struct parse *p, struct span name)
 {
     static const char *const common[] = { "request", "dry-run",      "min-index",
@@ -164,6 +171,7 @@ static int unknown_option(struct parse *p, struct span name)
     return add_usage(p, ERR_BADARG);
 }
 
+/* Fails if a flag was given a value with '='. `inlined` is that value. */
 static int no_value(struct parse *p, struct span name, struct span inlined)
 {
     if (inlined.data == NULL) {
@@ -181,6 +189,7 @@ bool command_names_request(struct span word)
            (word.len == n || word.data[n] == '=');
 }
 
+/* Parses --request, the idempotency key. `inlined` is the text after '=', if any. */
 static int request_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
@@ -200,6 +209,8 @@ static int request_option(struct parse *p, struct span inlined)
     return 0;
 }
 
+/* Parses --min-index, and keeps it in the encoded arguments. `inlined` is the text after '=', if
+ * any. */
 static int min_index_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
@@ -271,6 +282,7 @@ static const struct arg_def *find_option(const struct parse *p, struct span name
     return NULL;
 }
 
+/* Parses an option that the command itself defines. `inlined` is the text after '=', if any. */
 static int own_option(struct parse *p, const struct arg_def *def, struct span inlined)
 {
     struct span word = p->argv[p->at];
@@ -318,6 +330,7 @@ static int take_option(struct parse *p)
 
 /* ---- Putting it together ------------------------------------------------- */
 
+/* Reports that the next positional argument is required but was not given. */
 static int missing_argument(struct parse *p)
 {
     const struct arg_def *def = p->positional;
@@ -338,6 +351,7 @@ static bool was_given(const struct call *c, const struct arg_def *def)
     return false;
 }
 
+/* Adds the default value of an omitted argument to the call. */
 static void put_default(struct parse *p, const struct arg_def *def)
 {
     ASSERT(p->call->values_count < p->values_cap);
@@ -385,6 +399,7 @@ uint64_t call_digest(const struct call *c)
     return d;
 }
 
+/* Parses all arguments after the command name. After "--", every argument is positional. */
 static int parse_words(struct parse *p)
 {
     bool ended = false;
@@ -407,6 +422,8 @@ static int parse_words(struct parse *p)
     return finish_values(p);
 }
 
+/* Checks a request against the size limits, and sets `bytes` to an upper bound for its encoded
+ * size. */
 static int check_size(size_t argc, const struct span *argv, size_t *bytes, struct error *e)
 {
     *bytes = 0;

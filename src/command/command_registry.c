@@ -86,6 +86,7 @@ static size_t name_hash(struct span name)
     return h;
 }
 
+/* Looks up a name or alias in the hash table, ignoring case. Returns NULL if it is not there. */
 static const struct command_def *find_visible(const struct registry *r, struct span name)
 {
     if (r->slots_count == 0) {
@@ -155,6 +156,7 @@ const struct command_def *registry_owner(const struct registry *r, struct span n
     return NULL;
 }
 
+/* Inserts a name or alias into the hash table, which must have a free slot. */
 static void slot_put(struct registry *r, const char *name, const struct command_def *def)
 {
     size_t mask = r->slots_count - 1, i = name_hash(span_of(name)) & mask;
@@ -164,6 +166,7 @@ static void slot_put(struct registry *r, const char *name, const struct command_
     r->slots[i] = (struct registry_slot){ span_of(name), def };
 }
 
+/* Returns how many names a command has, including its aliases. */
 static size_t names_of(const struct command_def *def)
 {
     size_t n = 1;
@@ -184,12 +187,15 @@ static struct registry_slot *slots_new(size_t names, size_t *count)
     return mem_zalloc(n * sizeof(struct registry_slot));
 }
 
+/* Sorts visible commands before hidden ones, and each group by name. */
 static int compare_registered(const void *a, const void *b)
 {
     const struct registered *x = a, *y = b;
     return x->hidden != y->hidden ? x->hidden - y->hidden : strcmp(x->def->name, y->def->name);
 }
 
+/* Adds a command and its unused aliases to the hash table, or marks it as hidden if its name is
+ * taken. */
 static void show_unless_taken(struct registry *r, struct registered *one)
 {
     const struct command_def *def = one->def;
@@ -206,6 +212,8 @@ static void show_unless_taken(struct registry *r, struct registered *one)
     }
 }
 
+/* Fills the empty hash table in order of rank, so that the preferred command gets each name, and
+ * then sorts the definitions. */
 static void slots_fill(struct registry *r)
 {
     r->visible_count = 0;
@@ -219,6 +227,7 @@ static void slots_fill(struct registry *r)
     qsort(r->defs, r->count, sizeof *r->defs, compare_registered);
 }
 
+/* Fails if an alias repeats one of the command's own names or belongs to another command. */
 static int check_alias(const struct registry *r, const struct command_def *def, const char *alias,
                        struct error *e)
 {
@@ -237,6 +246,7 @@ static int check_alias(const struct registry *r, const struct command_def *def, 
     return 0;
 }
 
+/* Fails if a new definition's name or aliases conflict with the registered commands. */
 static int check_names(const struct registry *r, const struct command_def *def, struct error *e)
 {
     const struct command_def *old = registry_owner(r, span_of(def->name));
@@ -293,6 +303,7 @@ static bool take_over(struct registered *entry, const struct registered *old)
     return true;
 }
 
+/* Makes space for one more definition. Returns false if memory runs out. */
 static bool reserve_entry(struct registry *r)
 {
     if (r->count < r->cap) {

@@ -14,6 +14,8 @@ static const char *const secret_options[] = { "--code", "--password" };
 static const char *const secret_commands[] = { "scan",        "ticket", "set-code",
                                                "remove-code", "codes",  "search" };
 
+/* Returns true if `command`, with or without its qualifier, is one whose arguments contain
+ * secrets. */
 static bool is_secret_command(struct span command)
 {
     size_t skip = sizeof QUALIFIER - 1;

@@ -31,6 +31,7 @@ static bool digits_only(struct span s)
     return s.len > 0;
 }
 
+/* Returns true if `s` contains `c`. Sets `at` to its first position, or to the length of `s`. */
 static bool find_byte(struct span s, char c, size_t *at)
 {
     const char *p = s.len > 0 ? memchr(s.data, c, s.len) : NULL;
@@ -57,6 +58,8 @@ static void split_range(struct seat_word *out)
     }
 }
 
+/* Parses the count in a seat argument such as FLOOR*3. `word` is the whole argument, for error
+ * messages. */
 static int parse_count(struct span word, struct span digits, uint32_t *count, struct error *e)
 {
     int64_t n;
@@ -72,6 +75,8 @@ static int parse_count(struct span word, struct span digits, uint32_t *count, st
     return 0;
 }
 
+/* Validates the parts of a parsed seat argument. `word` is its original text, for error
+ * messages. */
 static int check_word(struct span word, const struct seat_word *w, struct error *e)
 {
     if (w->event.data != NULL && !text_is_id(w->event)) {
@@ -91,6 +96,7 @@ static int check_word(struct span word, const struct seat_word *w, struct error 
     return 0;
 }
 
+/* Parses a seat argument such as A1, A1..A8, EVENT:A1, FLOOR*3 or A1=child. */
 static int parse_plain_word(struct span text, struct seat_word *out, struct error *e)
 {
     struct span s = text;
@@ -141,6 +147,8 @@ static int json_member(struct json_scan *s, enum json_token token, struct buf *s
     return 0;
 }
 
+/* Reads the value of one member of a JSON seat object into `out`. The scanner has just read its
+ * name. */
 static int json_seat_member(struct json_scan *s, struct buf *scratch, struct seat_word *out,
                             struct error *e)
 {
@@ -177,6 +185,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     return 0;
 }
 
+/* Parses a seat argument that is a JSON object. The strings in `out` may point into `scratch`. */
 static int parse_json_seat(struct span text, struct buf *scratch, struct seat_word *out,
                            struct error *e)
 {
@@ -215,6 +224,7 @@ int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out
                                                : parse_plain_word(text, out, e);
 }
 
+/* Validates a seat argument, and sets v->plain if it is just a label. */
 static int check_seat(struct call_value *v, struct error *e)
 {
     /* Fast path: nearly every seat is a bare label. */
@@ -260,6 +270,7 @@ static int check_time(struct call_value *v, struct error *e)
 
 /* ---- The types ----------------------------------------------------------- */
 
+/* Validates a boolean, and normalizes its text to "true" or "false". */
 static int check_bool(struct call_value *v, struct error *e)
 {
     static const char *const yes[] = { "true", "yes", "on", "1" };
@@ -274,6 +285,8 @@ static int check_bool(struct call_value *v, struct error *e)
     return invalid_value(e, v->text, "true or false");
 }
 
+/* Matches a value against the argument's choices, ignoring case, and normalizes it to the declared
+ * spelling. */
 static int check_choice(const struct arg_def *def, struct call_value *v, struct error *e)
 {
     for (char **c = def->choices; *c != NULL; c++) {
@@ -306,6 +319,7 @@ static bool is_plain(struct span text)
     return !json && text_is_utf8(text);
 }
 
+/* Validates a JSON argument. If def->or_text is set, plain UTF-8 text is accepted too. */
 static int check_json(const struct arg_def *def, struct call_value *v, struct error *e)
 {
     if (def->or_text && is_plain(v->text)) {
