@@ -72,6 +72,7 @@ void access_free(struct access *a)
     mem_free(a);
 }
 
+/* Computes the HMAC-SHA256 of a password with the key in `a`. */
 static void digest_of(const struct access *a, struct span password, unsigned char out[DIGEST_BYTES])
 {
     unsigned len = 0;
@@ -97,6 +98,8 @@ static size_t read_hex(const char *p, size_t len, unsigned char *out, size_t cap
     return len / 2;
 }
 
+/* Parses a stored password hash of the form ITERATIONS$SALT$HASH. Returns false if it is
+ * malformed. */
 static bool parse_hash(struct account *account, const char *text)
 {
     const char *salt = strchr(text, '$');
@@ -114,6 +117,7 @@ static bool parse_hash(struct account *account, const char *text)
            read_hex(hash + 1, strlen(hash + 1), account->hash, DIGEST_BYTES) == DIGEST_BYTES;
 }
 
+/* Returns the account with this name, or NULL. An empty name means "default". */
 static struct account *find_account(const struct access *a, struct span name)
 {
     struct account *found = NULL;
@@ -139,6 +143,7 @@ uint64_t access_resends_ms(const struct access *a, struct span name)
     return account != NULL ? account->resends_ms : 0;
 }
 
+/* Copies a NULL-terminated list of roles into the account. Returns false if memory runs out. */
 static bool copy_roles(struct account *account, const char *const *roles)
 {
     size_t n = 0;

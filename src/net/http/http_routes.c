@@ -32,6 +32,7 @@ struct route {
 
 /* ---- Commands ----------------------------------------------------------------------------- */
 
+/* Sends a command's result as JSON, or its error as problem details. */
 static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     bool has_key = http_request_field(&x->in, "idempotency-key", 0).data != NULL;
@@ -42,6 +43,7 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
+/* Handles POST /v1/COMMAND by submitting the command with the arguments in the JSON body. */
 static void run_command(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     char key[ID_BYTES_MAX + 1];

@@ -37,6 +37,8 @@ void http_conn_kill(struct http_conn *c)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
+/* Returns true if the connection is open and within its flow control limits, so another request may
+ * be parsed. */
 static bool can_start_request(const struct http_conn *c)
 {
     return !c->closing && !c->ending && c->exchanges < HTTP_PIPELINE_MAX &&
@@ -55,6 +57,7 @@ static void reject_and_close(struct http_conn *c, int status, int code, const ch
     respond_error(x, status, code, "", "%s", reason);
 }
 
+/* Responds with the HTTP parser's error, and closes the connection. */
 static void reject_malformed(struct http_conn *c)
 {
     int status = c->reader.status;
@@ -91,6 +94,7 @@ static void on_head_complete(struct http_conn *c)
     c->head_start_ms = 0;
 }
 
+/* Passes a fully received request to its plugin route or to the built-in routes. */
 static void on_request_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
@@ -104,6 +108,8 @@ static void on_request_complete(struct http_conn *c)
     }
 }
 
+/* Prepares to parse the next request. If memory runs out, closes the connection and returns
+ * false. */
 static bool begin_request(struct http_conn *c)
 {
     c->reading = exchange_new(c);
@@ -169,6 +175,7 @@ static void resume_reading(struct http_conn *c)
     }
 }
 
+/* Parses received bytes. Bytes that cannot be parsed yet are buffered, and reading is paused. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct http_conn *c = arg;
@@ -186,6 +193,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     }
 }
 
+/* Records that the client has closed its side of the connection. */
 static void on_ended(void *arg)
 {
     struct http_conn *c = arg;
@@ -195,6 +203,7 @@ static void on_ended(void *arg)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
+/* Refreshes the count of this connection's unsent bytes, and the server's total. */
 static void update_queued_total(struct http_conn *c)
 {
     size_t now = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
@@ -219,6 +228,8 @@ static void drop_largest_backlog(struct http_conn *largest)
     drop_slow_client(largest);
 }
 
+/* Writes the buffered responses to the socket, and disconnects a slow client if too much output is
+ * queued. */
 static void write_out(struct http_conn *c)
 {
     if (c->out.failed) {
@@ -279,6 +290,7 @@ static void on_flush(void *arg)
     }
 }
 
+/* Resumes output after the socket's write queue has drained. */
 static void on_drained(void *arg)
 {
     struct http_conn *c = arg;
@@ -291,6 +303,7 @@ static void on_drained(void *arg)
 
 /* ---- Opening and closing --------------------------------------------------------------------- */
 
+/* Frees a closed connection and all its pending requests. */
 static void on_closed(void *arg, int status)
 {
     struct http_conn *c = arg;
@@ -343,6 +356,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
 
 /* ---- Timeouts and shutdown ------------------------------------------------------------------- */
 
+/* Returns true if the connection's last request is an event stream. */
 static bool is_streaming(const struct http_conn *c)
 {
     return c->pipeline.last != NULL && c->pipeline.last->stream != NULL;

@@ -37,6 +37,7 @@ struct http_exchange *exchange_new(struct http_conn *c)
     return x;
 }
 
+/* Frees an exchange and its buffers instead of returning it to the pool. */
 static void destroy(struct http_exchange *x)
 {
     http_request_free(&x->in);
@@ -46,6 +47,8 @@ static void destroy(struct http_exchange *x)
     mem_free(x);
 }
 
+/* Sets how much memory the exchange is charged for, and adjusts the totals of its connection and
+ * the server. */
 static void set_held_bytes(struct http_exchange *x, size_t bytes)
 {
     x->conn->bytes += bytes - x->held;
@@ -143,6 +146,7 @@ void exchanges_collect(struct http_conn *c)
     }
 }
 
+/* Passes the result of a command to the handler of the exchange that submitted it. */
 static void on_service_result(struct request *r, const struct answer *a)
 {
     struct http_exchange *x = r->arg;
@@ -181,12 +185,15 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
  * background thread. The exchange may be freed before the job finishes. The server waits for all
  * jobs before it closes. */
 
+/* Runs a handler's work function on a background thread. */
 static void run(struct env_job *job)
 {
     struct http_work *w = job->arg;
     w->run(w);
 }
 
+/* Calls the completion callback of a background job and frees the job. The exchange is NULL if it
+ * was freed in the meantime. */
 static void on_work_done(struct env_job *job)
 {
     struct http_work *w = job->arg;

@@ -42,6 +42,7 @@ struct cached_page {
     bool submitted;
 };
 
+/* Returns the ID after which the cursor's page starts. */
 static struct span after_of(const struct list_cursor *c)
 {
     return span_make(c->after, c->after_len);
@@ -71,6 +72,7 @@ bool paging_has_cursor(const struct http_exchange *x)
     return x->in.query.len >= CURSOR_AT && memcmp(x->in.query.data, CURSOR_NAME, CURSOR_AT) == 0;
 }
 
+/* Decodes the pagination cursor in the query string. Returns false if it is absent or malformed. */
 static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
 {
     struct span q = x->in.query;
@@ -123,6 +125,7 @@ static bool read_continuation(const struct answer *a, struct list_cursor *c)
 
 /* ---- Prefetched pages ------------------------------------------------------------------------ */
 
+/* Returns the cached page for a cursor, or NULL. */
 static struct cached_page *find_page(const struct http *h, const struct list_cursor *c)
 {
     struct cached_page *p = h->cached_pages;
@@ -154,6 +157,8 @@ void paging_drop(struct http *h, uint64_t now_ms)
 
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number);
 
+/* Caches a prefetched page if the state has not changed since the first page, and prefetches the
+ * next one. */
 static void on_page(struct request *r, const struct answer *a)
 {
     struct cached_page *p = r->arg;
@@ -168,6 +173,8 @@ static void on_page(struct request *r, const struct answer *a)
     }
 }
 
+/* Requests the page at cursor `c` for the cache, unless it is already there. `number` counts pages
+ * from 1. */
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number)
 {
     struct cached_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
@@ -193,6 +200,7 @@ static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned 
     service_submit(h->o.service, &p->request);
 }
 
+/* Starts prefetching a list from its second page, and evicts expired pages. */
 static void prefetch_list(struct http *h, const struct list_cursor *c)
 {
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);

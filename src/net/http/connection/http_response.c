@@ -120,6 +120,7 @@ static bool is_last_response(const struct http_exchange *x)
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
 }
 
+/* Returns the value of the Cache-Control header. Error responses are never cached. */
 static const char *cache_control(const struct http_exchange *x, int status)
 {
     static const char *const rules[] = {

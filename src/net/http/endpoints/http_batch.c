@@ -56,6 +56,8 @@ void http_batch_free(struct http_exchange *x)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
+/* Counts one command of the batch as finished. After the last one, sends all results as a JSON
+ * array. */
 static void part_done(struct batch_job *j)
 {
     struct http_exchange *x = j->exchange;
@@ -79,6 +81,7 @@ static void part_done(struct batch_job *j)
     buf_free(&all);
 }
 
+/* Formats the result of one command as its element of the batch response. */
 static void put_part_response(struct batch_part *p, const struct answer *a)
 {
     int status = a->code == 0 ? 200 : problem_status(a->error, p->has_key);
@@ -92,6 +95,7 @@ static void put_part_response(struct batch_part *p, const struct answer *a)
     buf_put_u8(&p->response, '}');
 }
 
+/* Records the result of one command in the batch. */
 static void on_service_result(struct request *r, const struct answer *a)
 {
     struct batch_part *p = r->arg;
@@ -100,6 +104,8 @@ static void on_service_result(struct request *r, const struct answer *a)
     part_done(p->job);
 }
 
+/* Submits each valid command of the batch to the service, and records an error for each invalid
+ * one. */
 static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
@@ -195,6 +201,8 @@ static void add_part(struct batch_job *j, struct part_text *t, struct span batch
     }
 }
 
+/* Parses the request body into the batch's commands. `key` is the idempotency key of the whole
+ * request. */
 static int read_list(struct batch_job *j, struct span json, struct span key, struct error *e)
 {
     struct json_scan s;

@@ -22,6 +22,7 @@ void monitoring_live(struct http_exchange *x)
     respond(x, 200, "text/plain; charset=utf-8", span_of("ok\n"));
 }
 
+/* Appends a string to the JSON list of reasons why the node is not ready. */
 static void put_reason(struct buf *b, const char *text)
 {
     json_put_comma(b);
@@ -68,11 +69,13 @@ void monitoring_ready(struct http_exchange *x)
 
 /* ---- Metrics ------------------------------------------------------------------------------ */
 
+/* Appends the HELP and TYPE lines of a Prometheus metric. */
 static void put_head(struct buf *b, const char *name, const char *type, const char *help)
 {
     buf_printf(b, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
+/* Appends a Prometheus metric that has a single value and no labels. */
 static void put_one(struct buf *b, const char *name, const char *type, const char *help, double v)
 {
     put_head(b, name, type, help);
@@ -90,6 +93,7 @@ static void put_label(struct buf *b, struct span s)
     }
 }
 
+/* Appends the seat counts by status, for at most METRICS_EVENTS_MAX open events. */
 static void put_seats(struct buf *b, const struct store *s)
 {
     unsigned left = METRICS_EVENTS_MAX;
@@ -104,6 +108,7 @@ static void put_seats(struct buf *b, const struct store *s)
     }
 }
 
+/* Appends the metrics for holds, orders, seats and the size of the state. */
 static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
 {
     struct store_stats stats;
@@ -127,6 +132,7 @@ static const struct cluster_member *own_member(const struct cluster_status *st)
     return NULL;
 }
 
+/* Appends the metrics for each member's reachability and, on the leader, its replication lag. */
 static void put_members(struct buf *b, const struct cluster_status *st)
 {
     put_head(b, "usher_member_up", "gauge", "1 if this node can reach the member, else 0.");
@@ -144,6 +150,8 @@ static void put_members(struct buf *b, const struct cluster_status *st)
     }
 }
 
+/* Appends the metrics for this node's Raft state, disk, file descriptors and view of the
+ * members. */
 static void put_cluster(struct buf *b, struct cluster *c)
 {
     struct cluster_status st;
@@ -179,6 +187,7 @@ static void put_cluster(struct buf *b, struct cluster *c)
     put_members(b, &st);
 }
 
+/* Appends the resident memory metric, if /proc provides it. */
 static void put_process(struct buf *b)
 {
     unsigned long pages = 0, resident = 0;
@@ -192,6 +201,7 @@ static void put_process(struct buf *b)
     }
 }
 
+/* Appends the metrics for client connections, script errors and plugins. */
 static void put_clients(struct buf *b, const struct http *h)
 {
     put_head(b, "usher_connections", "gauge", "Open client connections.");

@@ -14,6 +14,8 @@ struct document_key {
     bool streams;
 };
 
+/* Builds the OpenAPI document on a background thread. The input follows a struct document_key in
+ * w->in. */
 static void build_document(struct http_work *w)
 {
     size_t skip = sizeof(struct document_key);

@@ -19,6 +19,7 @@ struct cached_page_file {
     bool computed;
 };
 
+/* Adds the Content-Security-Policy header for a file. Only shop.html may be embedded in a frame. */
 static void put_content_security_policy(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
@@ -100,6 +101,8 @@ static void put_html(const struct http_exchange *x, struct span html, struct buf
     buf_put(out, html.data, html.len);
 }
 
+/* Sends a file's contents, or 304 if the client has the ETag `hash`. `compressed` is the gzip
+ * version and may be empty. */
 static void send_text(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
                       struct span compressed)
 {
@@ -141,6 +144,8 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
 
 /* ---- Built-in files -------------------------------------------------------------------------- */
 
+/* Returns the hash and gzip version of page_files[at], computing them on first use. Returns NULL if
+ * memory runs out. */
 static struct cached_page_file *get_cached_file(struct http *h, int at)
 {
     if (h->page == NULL) {
@@ -171,6 +176,7 @@ void http_page_free(struct http *h)
     mem_free(h->page);
 }
 
+/* Sends the compiled-in page file with this name, or 404. */
 static void send_built_in(struct http_exchange *x, struct span name)
 {
     int at = page_file_find(name);
@@ -188,6 +194,8 @@ static void send_built_in(struct http_exchange *x, struct span name)
 
 /* ---- Files from `web.files` ------------------------------------------------------------------ */
 
+/* Reads and compresses a file from the `web.files` folder on a background thread. w->in holds its
+ * name. */
 static void read_file(struct http_work *w)
 {
     struct http *h = w->server;
@@ -197,6 +205,8 @@ static void read_file(struct http_work *w)
     }
 }
 
+/* Sends the file that was read from `web.files`, or the built-in one if it was not found. `x` is
+ * NULL if the client has disconnected. */
 static void on_file_read(struct http_work *w, struct http_exchange *x)
 {
     struct span name = buf_span(&w->in), text = buf_span(&w->out);

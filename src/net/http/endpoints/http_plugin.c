@@ -157,6 +157,7 @@ const struct route_terms *plugin_find_route(struct http_exchange *x)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
+/* Sends a plugin route's response, or only its headers if the body is streamed. */
 static void on_respond(void *arg, const struct route_response *r)
 {
     struct http_exchange *x = arg;
@@ -172,6 +173,7 @@ static void on_respond(void *arg, const struct route_response *r)
     respond_chunked(x, r->status, r->type);
 }
 
+/* Returns true if the client is keeping up, so that the route may write more of its stream. */
 static bool has_room(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
@@ -179,12 +181,15 @@ static bool has_room(const struct http_exchange *x)
     return unread < STREAM_BUFFER_BYTES && !c->closing;
 }
 
+/* Sends one chunk of a streamed response. Returns false if the route should wait before it writes
+ * more. */
 static bool on_write(void *arg, struct span text)
 {
     respond_chunk(arg, text);
     return has_room(arg);
 }
 
+/* Completes a streamed response with the final empty chunk. */
 static void on_end(void *arg)
 {
     struct http_exchange *x = arg;
@@ -192,6 +197,7 @@ static void on_end(void *arg)
     respond_chunk(x, SPAN_EMPTY);
 }
 
+/* Responds with an error for a failed plugin route, or cuts off its stream if that has begun. */
 static void on_fail(void *arg, int status)
 {
     struct http_exchange *x = arg;
@@ -223,6 +229,7 @@ void plugin_release(struct http_exchange *x)
 
 /* ---- Running the route ----------------------------------------------------------------------- */
 
+/* Returns true if a NAME=VALUE pair is one of the cookies that identify a shop guest. */
 static bool is_guest_cookie(struct span cookie)
 {
     const char *equals = memchr(cookie.data, '=', cookie.len);

@@ -58,6 +58,7 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 
 /* ---- Ready streams -------------------------------------------------------------------------- */
 
+/* Starts the timer that serves the ready streams, unless it is running or no stream is ready. */
 static void schedule(struct http_streams *streams, uint64_t after_ms)
 {
     if (!streams->scheduled && streams->ready.first != NULL) {
@@ -66,6 +67,7 @@ static void schedule(struct http_streams *streams, uint64_t after_ms)
     }
 }
 
+/* Queues a stream to be served, unless it is already queued. */
 static void make_ready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
@@ -76,6 +78,7 @@ static void make_ready(struct http_stream *s)
     }
 }
 
+/* Removes a stream from the queue of streams to be served. */
 static void make_unready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
@@ -89,6 +92,7 @@ static void on_news(void *arg) { make_ready(arg); }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
 
+/* Records the time of a write to the stream, and schedules a flush of its connection. */
 static void note_write(struct http_stream *s)
 {
     s->last_write_ms = now_ms(s->exchange->conn->server);
@@ -141,6 +145,7 @@ static void put_data(struct buf *b, struct span text)
     }
 }
 
+/* Writes one update as a server-sent event whose ID is its log index. */
 static void put_event(struct http_stream *s, const struct event_update *item)
 {
     begin_stream(s);
@@ -154,6 +159,7 @@ static void put_event(struct http_stream *s, const struct event_update *item)
     note_write(s);
 }
 
+/* Ends an event stream normally, first sending the response headers if necessary. */
 static void end_stream(struct http_exchange *x)
 {
     begin_stream(x->stream);
@@ -230,6 +236,8 @@ static bool serve_stream(struct http_stream *s)
     return wrote_any;
 }
 
+/* Sends updates to the queued streams, up to the limits for one event loop iteration, and schedules
+ * the rest. */
 static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
@@ -270,6 +278,8 @@ void http_stream_tick(struct http_exchange *x, uint64_t now)
 
 /* ---- Opening and closing --------------------------------------------------------------------- */
 
+/* Returns the server's state for event streams, creating it on first use. Returns NULL if memory
+ * runs out. */
 static struct http_streams *streams_of(struct http *h)
 {
     if (h->streams == NULL) {

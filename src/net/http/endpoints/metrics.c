@@ -69,6 +69,7 @@ static struct command_metric *find(struct metrics *m, const char *name)
     return &m->commands[i];
 }
 
+/* Adds one duration to a histogram. */
 static void observe(struct histogram_ns *h, uint64_t took_ns)
 {
     size_t bucket = 0;
@@ -80,6 +81,7 @@ static void observe(struct histogram_ns *h, uint64_t took_ns)
     h->count++;
 }
 
+/* Counts a finished request by command and error code, and records its duration. */
 static void on_request_completed(void *arg, const char *command, int code, uint64_t took_ns)
 {
     struct metrics *m = arg;
@@ -96,6 +98,7 @@ static void on_entry_committed(void *arg, uint64_t took_ns)
     observe(&((struct metrics *)arg)->commits, took_ns);
 }
 
+/* Counts changes of the Raft term. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     struct metrics *m = arg;

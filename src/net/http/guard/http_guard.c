@@ -50,6 +50,8 @@ static bool is_ip_address(struct span host)
     return digits || host.data[0] == '[';
 }
 
+/* Returns true if the Host header is an IP address or a name of this node, which rules out DNS
+ * rebinding. */
 static bool is_known_host(const struct http_exchange *x)
 {
     struct span host = without_port(x->in.host);
@@ -109,6 +111,7 @@ static bool is_cross_origin(const struct http_exchange *x)
     return origin.data != NULL && !origin_is_own(x, origin);
 }
 
+/* Adds the CORS headers that let a page from `origin` read the response. */
 static void put_cors(struct http_exchange *x, struct span origin)
 {
     response_add_header(x, "Access-Control-Allow-Origin", "%.*s", (int)origin.len, origin.data);
@@ -129,6 +132,7 @@ static void respond_preflight(struct http_exchange *x)
     respond(x, 204, NULL, span_make("", 0));
 }
 
+/* Returns true if a Content-Type value is application/json, ignoring its parameters. */
 static bool is_json(struct span type)
 {
     if (type.data == NULL) {

@@ -37,11 +37,13 @@ struct login_job {
     struct buf name, password; /* For an API key, `name` is its key in the store. */
 };
 
+/* Returns a buffer's contents as a span whose pointer is never NULL. */
 static struct span view(const struct buf *b)
 {
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
 
+/* Erases a buffer that held a secret, and frees it. */
 static void buf_wipe(struct buf *b)
 {
     if (b->data != NULL) {
@@ -61,6 +63,7 @@ static void job_free(struct login_job *j)
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
 
+/* Returns how long the client must wait before this login attempt is allowed, or 0. */
 static unsigned seconds_blocked(const struct http_conn *c)
 {
     return throttle_wait(c->server->throttle, &c->attempt, now_ms(c->server));
@@ -101,6 +104,7 @@ static void reject_login(struct http_exchange *x)
     respond_error(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
 }
 
+/* Assigns the authenticated user to the request, and reports the success to the login throttle. */
 static void accept_login(struct http_exchange *x, const struct policy_user *user)
 {
     struct http_conn *c = x->conn;
@@ -137,12 +141,15 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
 
 /* ---- Hashed passwords ------------------------------------------------------------------------ */
 
+/* Checks a password against its stored hash on a background thread. */
 static void job_run(struct env_job *work)
 {
     struct login_job *j = work->arg;
     j->ok = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
 }
 
+/* Dequeues and frees a password check, and resumes its request. `user` is NULL if the login
+ * failed. */
 static void job_finish(struct login_job *j, const struct policy_user *user)
 {
     struct http *h = j->server;
@@ -156,6 +163,7 @@ static void job_finish(struct login_job *j, const struct policy_user *user)
 
 static void start_next_job(struct http *h);
 
+/* Completes a background password check, caches a correct password and starts the next check. */
 static void job_done(struct env_job *work)
 {
     struct login_job *j = work->arg;
@@ -188,6 +196,8 @@ static void start_next_job(struct http *h)
     }
 }
 
+/* Queues a background password check, which takes over `name` and `password`. Responds with an
+ * error if the queue is full. */
 static void job_start(struct http_exchange *x, struct buf *name, struct buf *password)
 {
     struct http *h = x->conn->server;
@@ -254,6 +264,8 @@ static bool read_basic(struct span text, struct buf *name, struct buf *password)
     return ok;
 }
 
+/* Checks Basic credentials, and returns true if they are accepted immediately. Otherwise, an error
+ * has been sent or a background check will resume the request. */
 static bool check_basic(struct http_exchange *x, struct span text)
 {
     struct http *h = x->conn->server;
@@ -325,6 +337,8 @@ static bool find_key(struct http_exchange *x, struct span store_key)
     return false;
 }
 
+/* Looks up an API key again once this node has caught up with the leader, and resumes the
+ * request. */
 static void on_caught_up(void *arg, int status, uint64_t index)
 {
     static const struct error no_leader = { .code = ERR_NOTREADY,
@@ -341,6 +355,8 @@ static void on_caught_up(void *arg, int status, uint64_t index)
     job_free(j);
 }
 
+/* Checks an API key, and returns true if it is accepted immediately. Otherwise, an error has been
+ * sent or the lookup is repeated after catching up with the leader. */
 static bool check_bearer(struct http_exchange *x, struct span key)
 {
     struct service *s = x->conn->server->o.service;

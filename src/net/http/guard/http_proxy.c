@@ -27,6 +27,8 @@ struct proxies {
     struct ip_range trusted[];
 };
 
+/* Splits the configured public URL into its origin, host and path prefix. They are empty if `url`
+ * is NULL. */
 static void split_url(struct proxies *p, const char *url)
 {
     const char *scheme_end = url != NULL ? strstr(url, "://") : NULL;
@@ -91,6 +93,7 @@ static bool starts_with(struct span text, const char *start)
     return text.len >= n && strncasecmp(text.data, start, n) == 0;
 }
 
+/* Returns true if `name` is a header that reverse proxies or CDNs add. */
 static bool is_forwarding_header(struct span name)
 {
     static const char *const names[] = { "forwarded",       "via",         "x-real-ip",
@@ -140,6 +143,8 @@ struct hops {
     struct span line;
 };
 
+/* Returns an iterator over the comma-separated items of all headers called `name`, from last to
+ * first. */
 static struct hops hops_of(const struct http_exchange *x, const char *name)
 {
     struct hops h = { .request = &x->in, .name = name };
@@ -149,6 +154,8 @@ static struct hops hops_of(const struct http_exchange *x, const char *name)
     return h;
 }
 
+/* Gets the next item of a forwarding header, moving from right to left. Returns false at the
+ * end. */
 static bool hops_next(struct hops *h, struct span *item)
 {
     while (h->line.len == 0) {
@@ -274,6 +281,7 @@ struct span proxy_host(const struct http_exchange *x)
 
 /* ---- The path prefix ------------------------------------------------------------------------ */
 
+/* Returns true if `path` equals `prefix` or continues it with a slash. */
 static bool is_below(struct span path, struct span prefix)
 {
     return path.len >= prefix.len && memcmp(path.data, prefix.data, prefix.len) == 0 &&
@@ -294,6 +302,8 @@ static bool is_ambiguous(struct span prefix)
     return false;
 }
 
+/* Returns the path prefix under which clients reach this node, from the configured URL or
+ * X-Forwarded-Prefix. It may be empty. */
 static struct span public_prefix(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;

@@ -30,6 +30,8 @@ struct login_throttle *throttle_new(uint64_t seed)
     return t;
 }
 
+/* Returns the cache key for a user at an IPv4 address or in an IPv6 /64 network. User 0 means the
+ * network's shared counter. */
 static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16], uint64_t user)
 {
     return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
@@ -53,6 +55,8 @@ static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uin
     return victim;
 }
 
+/* Returns the counter for this user and network if there is one, and otherwise the network's shared
+ * counter, which `add` creates if needed. */
 static struct counter *counter_of(struct login_throttle *t, const struct login_attempt *a, bool add,
                                   uint64_t now_ms)
 {
