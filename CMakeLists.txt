@@ -359,7 +359,8 @@ target_link_libraries(hostile_peer PRIVATE usher_raftio)
 
 # ---- Specs: busted runs each file as a test of its own --------------------------
 file(GLOB_RECURSE specs CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
-     ${PROJECT_SOURCE_DIR}/spec/*_spec.lua ${PROJECT_SOURCE_DIR}/lua/policy/*_spec.lua)
+     ${PROJECT_SOURCE_DIR}/spec/*_spec.lua ${PROJECT_SOURCE_DIR}/lua/policy/*_spec.lua
+     ${PROJECT_SOURCE_DIR}/lua/plugins/*_spec.lua)
 foreach(spec ${specs})
   string(REPLACE "_spec.lua" "" name ${spec})
   add_test(NAME ${name} COMMAND lua5.4 /usr/bin/busted --ignore-lua -o TAP ${spec}

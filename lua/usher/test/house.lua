@@ -169,7 +169,7 @@ function M.fill(self)
     -- `named` maps names from House:play to order IDs, and `newest` maps customers to their last order ID. `lost` maps
     -- a name to the reason why its command created no order.
     self.named, self.newest, self.lost = {}, {}, {}
-    self.layouts, self.order_of_events = {}, {}
+    self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
         self.store:record(self.bundle, self.policy_version, self.now, "test", ("0"):rep(64))
     end
@@ -179,7 +179,7 @@ function M.fill(self)
         run_setup(self, self.vm, "set", key, json.encode(options.kv[key]))
     end
     for _, plugin in ipairs(options.plugins or {}) do
-        if type(plugin) == "table" and plugin[1] then self:install(plugin[1], plugin[2]) else self:install(plugin) end
+        self:install(table.unpack(type(plugin) == "table" and plugin[1] and plugin or { plugin }, 1, 3))
     end
     return self
 end
@@ -196,7 +196,7 @@ end
 ---@field policy? string Lua source, or the path of a file or folder, which is looked up next to the spec first. The
 --- default is the `policy.lua` next to the spec, or else the default policy.
 ---@field plugins? table The plugins to install after the initial orders. Each is the first argument of `house:install`,
---- or a list of both its arguments.
+--- or a list of its arguments.
 ---@field rows? string[] The rows of the default chart, such as `"A stalls: ....|.."`: the row's name, its category,
 --- and one character per seat. `.` is a free seat, `w` accessible, `c` companion, `r` restricted view, `x` booked and
 --- `#` blocked. A vertical bar is an aisle.
@@ -706,5 +706,6 @@ end
 
 for name, method in pairs(require "usher.test.jobs") do House[name] = method end
 for name, method in pairs(require "usher.test.plugins") do House[name] = method end
+for name, method in pairs(require "usher.test.scripts") do House[name] = method end
 
 return M

@@ -1,6 +1,7 @@
 --- The methods with which a test fixture lists and runs durable jobs. They use the same commands as the leader.
 local json = require("usher.test.core").json
 local attempt_job = require "engine.job_attempt"
+local script_side = require "usher.test.script_side"
 
 local ADMIN = { user = { name = "test", access = "admin" } }
 --- House:run_jobs stops after this many rounds, because handlers that keep enqueuing due jobs would never finish.
@@ -59,20 +60,24 @@ function House:finish_job(job, outcome)
 end
 
 --- Runs every job that is due, including those that the handler enqueues, and records the outcomes.
----@param handler fun(job: RunningJob) The function that runs a job. An error makes the attempt fail.
+---@param handler? fun(job: RunningJob) The function that runs a job. An error makes the attempt fail. By default, each
+--- job goes to the handler of its plugin or node script, and a job without one waits.
 ---@return table[] attempts The jobs that were run. Each has `error` if this attempt failed.
 function House:run_jobs(handler)
     local attempts = {}
     for _ = 1, ROUNDS_MAX do
-        local due = self:jobs { due = true }
-        if #due == 0 then return attempts end
-        for _, job in ipairs(due) do
-            local outcome = attempt_job(handler,
-                { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.attempt })
-            self:finish_job(job, outcome)
-            job.error = outcome.error
-            attempts[#attempts + 1] = job
+        local before = #attempts
+        for _, job in ipairs(self:jobs { due = true }) do
+            local run_job = handler or script_side.of(self):job_handler(job.queue)
+            if run_job then
+                local outcome = attempt_job(run_job,
+                    { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.attempt })
+                self:finish_job(job, outcome)
+                job.error = outcome.error
+                attempts[#attempts + 1] = job
+            end
         end
+        if #attempts == before then return attempts end
     end
     error(("jobs are still due after %d rounds"):format(ROUNDS_MAX), 2)
 end

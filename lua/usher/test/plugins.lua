@@ -1,5 +1,6 @@
 --- The methods of the test fixture that install plugins.
 local core = require "usher.test.core"
+local script_side = require "usher.test.script_side"
 local words = require "usher.test.words"
 
 local json = core.json
@@ -47,8 +48,9 @@ end
 ---@param plugin string|table The path of a folder, the name of a shipped plugin, the source of plugin.lua, or a table
 --- that maps paths to their contents. A relative path is looked up next to the spec first.
 ---@param settings? table The values of the plugin's settings.
+---@param secrets? table<string, string> The values of the plugin's secrets, as a profile would give them.
 ---@return table response The response of `install-plugin`.
-function House:install(plugin, settings)
+function House:install(plugin, settings, secrets)
     local line = { "usher:install-plugin", source_of(plugin), "--yes" }
     for name, value in pairs(settings or {}) do
         line[#line + 1] = "--set"
@@ -58,6 +60,11 @@ function House:install(plugin, settings)
     if not response then
         words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message))
     end
+    local side = script_side.of(self)
+    side.secrets[response.name] = secrets or side.secrets[response.name]
+    side.plugins[response.name] = nil
+    local loaded, problem = pcall(side.refresh, side)
+    if not loaded then words.fail("the plugin does not load in the script VM: " .. script_side.message(problem)) end
     return response
 end
 

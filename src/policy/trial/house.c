@@ -10,14 +10,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/embed.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/ticket_cipher.h"
 #include "policy/engine/bundles/bundle_files.h"
+#include "policy/plugins/plugin_access.h"
+#include "policy/plugins/plugin_store.h"
 #include "policy/policy.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
+#include "sandbox/secret.h"
 
 #define VM_NAME    "usher.house.vm"
 #define STORE_NAME "usher.house.store"
@@ -283,7 +287,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
                         uint64_t now_ms)
 {
     const struct call *c = &b->call;
-    if (user->access < c->def->access) {
+    if (user->access < c->def->access && !user_is_plugin(user)) {
         b->response.code =
             error_set(&b->response.error, ERR_NOPERM, "`%s` needs the access level %s",
                       c->def->name, access_name(c->def->access));
@@ -332,7 +336,9 @@ static int store_run(lua_State *L)
     struct error e;
     error_clear(&e);
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
-    if (call_parse(vm->registry, count, words, &b->call, &e) != 0) {
+    if (call_parse(vm->registry, count, words, &b->call, &e) != 0 ||
+        (user_is_plugin(user) &&
+         plugin_check_call(b->store, vm->registry, user, b->call.def, &e) != 0)) {
         b->response.code = e.code;
         b->response.error = e;
         buf_clear(&b->response.fields);
@@ -340,6 +346,29 @@ static int store_run(lua_State *L)
         run_request(b, vm->policy, user, (uint64_t)now_ms);
     }
     return push_response(L, &b->response);
+}
+
+/* store:define(vm, name) returns the definition of a transaction command as JSON, or nothing. */
+static int store_define(lua_State *L)
+{
+    struct store_box *b = store_check_box(L);
+    struct vm_box *vm = vm_check(L, 2);
+    (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
+    const struct command_def *def = registry_find(vm->registry, check_span(L, 3));
+    if (def == NULL) {
+        return 0;
+    }
+    buf_clear(&b->scratch);
+    command_brief_json(def, &b->scratch);
+    push_span(L, buf_span(&b->scratch));
+    return 1;
+}
+
+/* store:plugins([with_files]) returns the records of the installed plugins. */
+static int store_plugins(lua_State *L)
+{
+    plugins_push(L, store_check_box(L)->store, lua_toboolean(L, 2));
+    return 1;
 }
 
 static bool record_transaction(void *arg, const char *command, struct span effects)
@@ -575,6 +604,8 @@ static int store_plan(lua_State *L)
 }
 
 static const luaL_Reg store_methods[] = { { "run", store_run },
+                                          { "define", store_define },
+                                          { "plugins", store_plugins },
                                           { "expire", store_expire },
                                           { "record", store_record_policy },
                                           { "emits", store_emits },
@@ -638,6 +669,24 @@ static int core_duration(lua_State *L)
     return 1;
 }
 
+/* source(name) returns the text of a built-in file such as "node/plugin_host", or nothing. */
+static int core_source(lua_State *L)
+{
+    const struct embed_file *file = embed_find(luaL_checkstring(L, 1));
+    if (file == NULL) {
+        return 0;
+    }
+    lua_pushlstring(L, file->text, file->len);
+    return 1;
+}
+
+/* reveal(value) returns the bytes of a secret or a string, as a remote host would receive them. */
+static int core_reveal(lua_State *L)
+{
+    push_span(L, secret_or_string(L, 1));
+    return 1;
+}
+
 static void new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);
@@ -655,6 +704,8 @@ int luaopen_usher_house(lua_State *L)
                                           { "plugin_bundle", core_plugin_bundle },
                                           { "bundle_of", core_bundle_of },
                                           { "duration", core_duration },
+                                          { "source", core_source },
+                                          { "reveal", core_reveal },
                                           { NULL, NULL } };
     new_class(L, VM_NAME, vm_methods);
     new_class(L, STORE_NAME, store_methods);

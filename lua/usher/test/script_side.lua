@@ -1,0 +1,274 @@
+--- Holds what a node runs outside transactions, for one test fixture: the plugins' routes, jobs and timers, and the
+--- node scripts. Their commands go to the fixture's store, and their HTTP requests and mail go to fakes.
+local core = require "usher.test.core"
+local script_vm = require "usher.test.script_vm"
+local time_zone = require "engine.time_zone"
+local url = require "usher.url"
+
+local json = core.json
+
+local M = { SITE = "https://tickets.example" }
+
+local SENDER = "tickets@tickets.example"
+local SCRIPT_USER = { name = "script", access = "admin" }
+local PLUGIN_ROLE = "plugin" -- The same as in src/policy/plugins/plugin_access.h.
+local SCRIPT_GLOBALS = "usher print show sleep exit now time date log on every check append on_job http mail require"
+local DAY_MS = 86400000
+
+--- The code of one plugin, or of all node scripts.
+---@class ScriptOwner
+---@field vm TestVm
+---@field jobs table<string, function>
+---@field timers { label: string, run: function, due: integer, after: fun(ms: integer): integer }[]
+---@field commands table<string, table> Its node commands.
+---@field hooks table<string, function[]> The handlers of `on`.
+---@field checks table<string, function>
+---@field instance? PluginInstance
+
+---@class ScriptSide
+local Side = {}
+Side.__index = Side
+
+--- Returns the script side of a fixture, and creates it on first use.
+---@param house House
+---@return ScriptSide
+function M.of(house)
+    house.script_side = house.script_side or setmetatable({ house = house, plugins = {}, secrets = {}, hosts = {},
+        fake_commands = {}, responses = {}, requests = {}, mail = {}, lines = {}, files = {} }, Side)
+    return house.script_side
+end
+
+--- Returns the text of an error value, which may be a rejection.
+---@param problem any
+---@return string
+function M.message(problem) return tostring(type(problem) == "table" and problem.message or problem) end
+
+-- ---- Commands ----
+
+--- Runs a transaction command and returns its response as JSON, or nil, the message, the code and the hint. As on a
+--- node, a repeated `--request` ID gets the first response again.
+function Side:run(user, words)
+    local house, request = self.house, nil
+    for i, word in ipairs(words) do
+        if word == "--request" then request = user.name .. " " .. tostring(words[i + 1]) end
+    end
+    local earlier, line = self.responses[request], table.concat(words, "\0")
+    if earlier and earlier.line == line then return earlier.text end
+    if earlier then return nil, "the request ID was already used for another request", "CONFLICT" end
+    local ok, text, message, hint, _, unknown = house.store:run(house.vm, words, house.now, user)
+    if unknown then hint = "if it is a node command, supply it with house:fake_command" end
+    if not ok then return nil, message, text, hint ~= "" and hint or nil end
+    if request then self.responses[request] = { line = line, text = text } end
+    return text
+end
+
+local function decoded(text, ...)
+    if text == nil then return nil, ... end
+    return (json.decode(text))
+end
+
+--- Returns the `usher` table of a runtime, with the fixture's fake commands in front of it.
+local function with_fakes(side, usher)
+    local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
+    return setmetatable({
+        call = function(name, ...)
+            if fake(name) then return fake(name)(...) end
+            return usher.call(name, ...)
+        end,
+        each = function(name, arguments)
+            if not fake(name) then return usher.each(name, arguments) end
+            local rows, at = assert(fake(name)(arguments)), 0
+            return function()
+                at = at + 1
+                return rows[at]
+            end
+        end,
+    }, { __index = function(_, name) return fake(name) or usher[name] end })
+end
+
+-- ---- HTTP and mail ----
+
+--- Returns the fake host with the longest prefix of `address`, or nil.
+local function host_for(side, address)
+    local found
+    for prefix in pairs(side.hosts) do
+        if address:sub(1, #prefix) == prefix and #prefix > #(found or "") then found = prefix end
+    end
+    return side.hosts[found]
+end
+
+--- Returns a request as the remote host sees it, so with the values of any secrets.
+local function received_request(method, address, body, lines)
+    local request = { method = method, url = address, path = address:match "^%a+://[^/]*([^?]*)", headers = {},
+        query = url.parse_query(address:match "%?(.*)" or ""), body = body and core.reveal(body) or "" }
+    for _, line in ipairs(lines) do
+        local name, value = core.reveal(line):match "^([^:]*): (.*)$"
+        request.headers[name:lower()] = value
+    end
+    if (request.headers["content-type"] or ""):find "json" then
+        request.json = json.decode(request.body)
+    else
+        request.form = url.parse_query(request.body)
+    end
+    return request
+end
+
+--- Implements host.http.
+function Side:http(method, address, _, body, ...)
+    local fake = host_for(self, address)
+    if not fake then
+        return nil, ("%s is not in `outgoing`; supply it with house:fake_http"):format(address), "NOPERM"
+    end
+    local request = received_request(method, address, body, { ... })
+    self.requests[#self.requests + 1] = request
+    local response, message, code = fake, nil, nil
+    if type(fake) == "function" then response, message, code = fake(request) end
+    if not response and message then return nil, message, code or "UNKNOWN" end
+    response = response or {}
+    local head, is_json = {}, type(response.body) == "table"
+    for name, value in pairs(response.headers or is_json and { ["content-type"] = "application/json" } or {}) do
+        head[#head + 1] = ("%s: %s\n"):format(name:lower(), value)
+    end
+    return response.status or 200, table.concat(head), is_json and json.encode(response.body) or response.body or ""
+end
+
+--- Implements host.mail. `fields` is the table that the script passed to `mail`.
+function Side:deliver(fields, message, _, _, sender, ...)
+    local mail = { from = sender, recipients = { ... }, to = ..., subject = fields.subject, text = fields.text,
+        html = fields.html, attachments = fields.attachments or {}, id = fields.id, message = message }
+    if self.relay then
+        local accepted, problem, code = self.relay(mail)
+        if not accepted then return nil, problem or "the relay rejected the mail", code or "UNKNOWN" end
+    end
+    self.mail[#self.mail + 1] = mail
+    return true
+end
+
+-- ---- Owners ----
+
+--- Returns the function that computes a timer's next run after a given time. `at` is the time of day in ms, or nil.
+local function schedule(period, at, zone)
+    if not at then return function(ms) return ms + period end end
+    return function(ms)
+        local day = ms // DAY_MS - 1
+        while true do
+            local seconds = (day * DAY_MS + at) // 1000
+            local due = time_zone.utc(zone, seconds) or time_zone.utc(zone, seconds + 3600)
+            if due * 1000 > ms then return due * 1000 end
+            day = day + 1
+        end
+    end
+end
+
+--- Returns the functions of `host` with which a script registers its handlers.
+local function new_registrar(side, owner)
+    local host = {}
+    function host.on_job(name, f) owner.jobs[name] = f end
+    function host.check(name, f) owner.checks[name] = f end
+    function host.on(name, f)
+        owner.hooks[name] = owner.hooks[name] or {}
+        table.insert(owner.hooks[name], f)
+    end
+    function host.every(period, f, options, at, zone)
+        local after = schedule(period, at, zone)
+        owner.timers[#owner.timers + 1] = { label = options and options.label or "every", run = f, after = after,
+            due = after(side.house.now) }
+    end
+    return host
+end
+
+--- Creates an owner whose commands run as `user`.
+---@return ScriptOwner
+function Side:new_owner(user)
+    local owner = { jobs = {}, timers = {}, commands = {}, hooks = {}, checks = {} }
+    local house, host, mail_fields = self.house, new_registrar(self, owner), nil
+    function host.call(...) return decoded(self:run(user, { ... })) end
+    function host.define(name) return (decoded(house.store:define(house.vm, name))) end
+    function host.now() return house.now end
+    function host.sleep(ms) house:at(house.now + ms) end
+    function host.exit() error("exit() is not available in a handler", 3) end
+    function host.listens() return false end
+    function host.log(level, text) self.lines[#self.lines + 1] = { level = level, text = text } end
+    function host.emit(_, text) host.log("info", (text:gsub("\n$", ""))) end
+    function host.http(...) return self:http(...) end
+    function host.mail(...) return self:deliver(mail_fields, ...) end
+    function host.mail_sender() return SENDER end
+    function host.append(file, text)
+        self.files[file] = (self.files[file] or "") .. text
+        return true
+    end
+    owner.vm = script_vm.new(host)
+    local runtime = owner.vm.runtime
+    local send = runtime.mail
+    runtime.usher = with_fakes(self, runtime.usher)
+    function runtime.mail(fields)
+        mail_fields = fields
+        return send(fields)
+    end
+    return owner
+end
+
+local function add_commands(owner, commands)
+    for _, command in ipairs(commands.name and { commands } or commands) do owner.commands[command.name] = command end
+end
+
+--- Loads a plugin as a node does, given its record with the files.
+function Side:load_plugin(record)
+    local owner = self:new_owner { name = "plugin:" .. record.name, access = "operator", roles = { PLUGIN_ROLE } }
+    local secrets = {}
+    for name, value in pairs(self.secrets[record.name] or {}) do
+        secrets[name] = core.codecs.crypto.secret(name, value)
+    end
+    owner.vm.runtime.plugin_loader(record, { chunks = owner.vm.chunks, secrets = secrets, site = M.SITE,
+        set_global = function(name, value) owner.vm.globals[name] = value end,
+        redact = function(text) return text end,
+        loaded = function(instance) owner.instance = instance end,
+    })()
+    add_commands(owner, owner.instance.commands)
+    return owner
+end
+
+--- Loads the enabled plugins that have changed since the last call, and forgets the others.
+function Side:refresh()
+    local store, current = self.house.store, {}
+    for i, record in ipairs(store:plugins()) do
+        if record.enabled then
+            local owner, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
+            if not owner or owner.stored ~= stored then owner = self:load_plugin(store:plugins(true)[i]) end
+            owner.stored, current[record.name] = stored, owner
+        end
+    end
+    self.plugins = current
+end
+
+--- Runs a node script in the VM that all of the fixture's scripts share.
+function Side:load_script(text, name)
+    if not self.scripts then
+        self.scripts = self:new_owner(SCRIPT_USER)
+        local vm = self.scripts.vm
+        for global in SCRIPT_GLOBALS:gmatch "%S+" do vm.globals[global] = vm.runtime[global] end
+        function vm.globals.command(definition) return definition end
+    end
+    local vm = self.scripts.vm
+    local commands = vm.chunks.compile(text, name, setmetatable({}, { __index = vm.globals }))()
+    if type(commands) == "table" then add_commands(self.scripts, commands) end
+end
+
+--- Returns the node scripts, followed by the enabled plugins in the order of their names.
+---@return ScriptOwner[]
+function Side:owners()
+    self:refresh()
+    local owners = { self.scripts }
+    for _, record in ipairs(self.house.store:plugins()) do owners[#owners + 1] = self.plugins[record.name] end
+    return owners
+end
+
+--- Returns the handler for a queue such as "crm/notify", or nil.
+function Side:job_handler(queue)
+    self:refresh()
+    local name, job = queue:match "^([^/]*)/(.*)$"
+    local owner = name == "policy" and self.scripts or self.plugins[name]
+    return owner and owner.jobs[job]
+end
+
+return M

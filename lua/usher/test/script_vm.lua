@@ -1,0 +1,67 @@
+--- Stands in for a script VM. It loads the real script runtime (lua/node/script_runtime.lua) with its own globals and
+--- its own instances of the built-in modules. Unlike a node, it does not limit instructions or memory.
+local core = require "usher.test.core"
+
+local M = {}
+
+--- The standard globals that the sandbox has (src/sandbox/sandbox.c).
+local STANDARD = "assert error getmetatable ipairs math next pairs pcall rawequal rawget rawlen rawset select " ..
+    "setmetatable string table tonumber tostring type utf8 _VERSION"
+
+local function copy_of(t)
+    local out = {}
+    for key, value in next, t do out[key] = value end
+    return out
+end
+
+--- Makes it an error to add a key to a table.
+local function lock(t)
+    local meta = getmetatable(t) or {}
+    function meta.__newindex(_, key) error(("cannot assign to '%s'; declare it with `local`"):format(key), 2) end
+    return setmetatable(t, meta)
+end
+
+--- Returns the equivalents of the functions in src/sandbox/chunks.h.
+local function new_chunks(globals)
+    return {
+        lock = lock,
+        globals = function() return copy_of(globals) end,
+        compile = function(text, name, env)
+            local chunk, problem = load(text, "@" .. name, "t", env)
+            return chunk or error(problem, 0)
+        end,
+        raising = function(f)
+            return function(...)
+                local ok, result, located = f(...)
+                if not ok then error(result, located and 2 or 0) end
+                return result
+            end
+        end,
+    }
+end
+
+---@class TestVm
+---@field globals table
+---@field chunks table
+---@field runtime table The script runtime.
+
+--- Creates a VM whose runtime is built on `host`, which script_runtime.lua describes.
+---@param host table
+---@return TestVm
+function M.new(host)
+    local globals = { json = core.json }
+    for name in STANDARD:gmatch "%S+" do globals[name] = _G[name] end
+    local chunks, env = new_chunks(globals), setmetatable({}, { __index = globals })
+    local loaded = { ["engine.codecs"] = core.codecs, ["engine.tzdata"] = core.tzdata }
+    local function compile(module)
+        local path = module:gsub("%.", "/")
+        return chunks.compile(core.source(path) or error(path .. ".lua: missing", 0), path .. ".lua", env)
+    end
+    function env.require(module)
+        if loaded[module] == nil then loaded[module] = compile(module)() end
+        return loaded[module]
+    end
+    return { globals = globals, chunks = chunks, runtime = compile "node.script_runtime"(host) }
+end
+
+return M

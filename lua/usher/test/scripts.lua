@@ -1,0 +1,270 @@
+--- The methods with which a test fixture runs routes, timers, node commands and node scripts, and fakes the systems
+--- that they talk to (docs/guides/test-plugin.md).
+local core = require "usher.test.core"
+local script_side = require "usher.test.script_side"
+local url = require "usher.url"
+local words = require "usher.test.words"
+
+local json = core.json
+
+local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
+--- House:advance stops after this many steps, so that a very frequent timer fails the test instead of hanging it.
+local STEPS_MAX = 100000
+
+local House = {}
+
+-- ---- Routes ----
+
+--- The options of `house:request`.
+---@class TestRequest
+---@field body? string|table The body. A table is sent as JSON.
+---@field form? table The fields of a URL-encoded form, instead of `body`.
+---@field headers? table<string, string> The request's headers.
+---@field user? table The caller, as for `house:as`: `{ access = "operator" }` or `{ guest = "ann" }`.
+
+--- The response that `house:request` returns.
+---@class TestResponse
+---@field status integer The HTTP status.
+---@field headers table<string, string> The headers by lowercase name.
+---@field body string The body. A stream is read to its end.
+---@field json? any The decoded body, if it is JSON.
+---@field error? string The error that the route raised, which a node would only log.
+
+local REQUEST_OPTIONS = { body = true, form = true, headers = true, user = true }
+
+--- Returns the body of a request and its header lines.
+local function encode_request(options)
+    local body, headers, lines = options.body or "", {}, {}
+    if options.form then
+        body, headers["content-type"] = url.query(options.form), "application/x-www-form-urlencoded"
+    elseif type(body) == "table" then
+        body, headers["content-type"] = json.encode(body), "application/json"
+    end
+    for name, value in pairs(options.headers or {}) do headers[name:lower()] = value end
+    for name, value in pairs(headers) do lines[#lines + 1] = ("%s:%s\n"):format(name, value) end
+    return body, table.concat(lines)
+end
+
+--- Returns the status with which a node rejects this request before the route runs, or nil.
+local function rejection_status(route, user, body)
+    local needed = LEVELS[route.access]
+    if needed > 0 and (not user or user.guest) then return 401 end
+    if needed > 0 and LEVELS[user.access] < needed then return 403 end
+    return #body > route.max_body and 413 or nil
+end
+
+--- Runs a route and collects what it sends.
+local function serve(instance, position, req)
+    local response, parts = { headers = {} }, {}
+    local ok, problem = pcall(instance.serve, position, req, {
+        write = function(text) parts[#parts + 1] = text end,
+        respond = function(status, content_type, lines, body)
+            response.status, response.headers["content-type"], parts[1] = status, content_type, body
+            for name, value in lines:gmatch "([^:]+): ([^\r]*)\r\n" do response.headers[name:lower()] = value end
+            return true
+        end,
+    })
+    response.body = req.method == "HEAD" and "" or table.concat(parts)
+    if not ok then response.status, response.error = response.status or 500, script_side.message(problem) end
+    if (response.headers["content-type"] or ""):find "json" then response.json = json.decode(response.body) end
+    return response
+end
+
+--- Sends a request to a plugin's route. The caller is anonymous, unless you pass `user` or use `house:as`.
+---@param line string The method and the path, such as `"GET /x/crm/orders?event=1"`. `$NAME` is an order's ID.
+---@param options? TestRequest The body, the headers and the caller.
+---@return TestResponse response The response. Its status is 500 if the route raised an error.
+function House:request(line, options)
+    options = options or {}
+    for key in pairs(options) do
+        if not REQUEST_OPTIONS[key] then words.fail(("house:request: unknown option '%s'"):format(tostring(key))) end
+    end
+    local method, name, path, query = line:gsub("%$([%w_]+)", function(who)
+        return self.named[who] or self.newest[who]
+    end):match "^(%u+) /x/([^/]+)(/[^?]*)%??(.*)$"
+    if not method then words.fail(('house:request expects a line such as "GET /x/NAME/PATH", not %q'):format(line)) end
+    local side = script_side.of(self)
+    side:refresh()
+    local instance, position, allowed = side.plugins[name] and side.plugins[name].instance, nil, ""
+    if instance then position, allowed = instance.match(method, path) end
+    if not position then
+        return { status = allowed == "" and 404 or method == "OPTIONS" and 204 or 405, body = "",
+            headers = { allow = allowed ~= "" and allowed or nil } }
+    end
+    -- Only a view from house:as lacks its own store.
+    local user = options.user and self:as(options.user).user or not rawget(self, "store") and self.user or nil
+    local route, body, headers = instance.routes[position], encode_request(options)
+    local status = rejection_status(route, user, body)
+    if status then return { status = status, headers = {}, body = "" } end
+    return serve(instance, position, { method = method, path = path, body = body, raw_query = query,
+        raw_headers = headers, address = "192.0.2.1", site = script_side.SITE,
+        guest = route.access == "guest" and (user and user.guest or "guest") or nil,
+        user = LEVELS[route.access] > 0 and { name = user.name, access = user.access,
+            roles = json.list(user.roles or {}) } or nil })
+end
+
+-- ---- Timers ----
+
+--- Runs each timer that is due once, and fails the test if one raises an error.
+---@return integer count The number of timers that ran.
+function House:run_timers()
+    local count = 0
+    for _, owner in ipairs(script_side.of(self):owners()) do
+        for _, timer in ipairs(owner.timers) do
+            if timer.due <= self.now then
+                timer.due, count = timer.after(self.now), count + 1
+                local ok, problem = pcall(timer.run)
+                if not ok then words.fail(("%s failed: %s"):format(timer.label, script_side.message(problem))) end
+            end
+        end
+    end
+    return count
+end
+
+--- Returns the next time at which a timer or a job is due, or `limit` if that is earlier.
+local function next_due(self, limit)
+    for _, owner in ipairs(script_side.of(self):owners()) do
+        for _, timer in ipairs(owner.timers) do limit = math.min(limit, timer.due) end
+    end
+    for _, job in ipairs(self:jobs()) do
+        if job.due_at and job.due_at > self.now then limit = math.min(limit, job.due_at) end
+    end
+    return math.max(limit, self.now)
+end
+
+--- Advances the clock, and runs every timer and job at the moment when it is due, as the leader would.
+---@param duration string|integer A duration such as `"2h"`, or seconds.
+---@return table[] attempts The jobs that were run, as for `house:run_jobs`.
+function House:advance(duration)
+    local ms = core.duration(tostring(duration))
+    if not ms then words.fail(("%s is not a duration such as 16m"):format(tostring(duration))) end
+    local stop, attempts = self.now + ms, {}
+    for _ = 1, STEPS_MAX do
+        self:run_timers()
+        local ran = self:run_jobs()
+        table.move(ran, 1, #ran, #attempts + 1, attempts)
+        if self.now >= stop then return attempts end
+        self:at(next_due(self, stop))
+    end
+    words.fail(("house:advance needs more than %d steps; skip idle time with house:pass"):format(STEPS_MAX))
+end
+
+-- ---- Node scripts and node commands ----
+
+--- Loads a [node script](../guides/scripts.md#node-scripts), and fails the test if it raises an error.
+---@param script string The path of a file, which is looked up next to the spec first, or Lua source.
+function House:script(script)
+    local text, name = script, "script"
+    if script:find "^[^\n]*%.lua$" then
+        local _, spec = words.caller()
+        local file = spec and io.open((spec:match "^(.*)/[^/]*$" or ".") .. "/" .. script) or io.open(script)
+        if not file then words.fail(("there is no script %s"):format(script)) end
+        text, name = file:read "a", script
+        file:close()
+    end
+    local side = script_side.of(self)
+    local ok, problem = pcall(side.load_script, side, text, name)
+    if not ok then words.fail("the script does not load: " .. script_side.message(problem)) end
+end
+
+--- Calls the handlers that node scripts have registered with `on`. The fixture never calls them automatically.
+---@param hook string The hook's name, such as `"commit"`.
+---@param payload? table What the handlers receive.
+function House:fire(hook, payload)
+    local scripts = script_side.of(self).scripts
+    local handlers = scripts and scripts.hooks[hook]
+    if not handlers then words.fail(("no script handles the hook '%s'"):format(hook)) end
+    for _, handler in ipairs(handlers) do handler(payload or {}) end
+end
+
+--- Runs a check that a node script has added to `doctor`.
+---@param name string The check's name.
+---@return "ok"|"warn"|"error" status The check's result.
+---@return string? text Its text.
+function House:check(name)
+    local scripts = script_side.of(self).scripts
+    if not (scripts and scripts.checks[name]) then words.fail(("no script has the check '%s'"):format(name)) end
+    return scripts.checks[name]()
+end
+
+--- Runs a node command of a plugin or a script, as the fixture's user.
+---@param name string The command's name.
+---@param req? table The arguments by name, as `run` receives them. They are not parsed, and get no defaults.
+---@return any response The decoded response, or nil if the command was rejected.
+---@return table|nil rejection The rejection, with `code`, `message` and `hint`.
+function House:node_command(name, req)
+    for _, owner in ipairs(script_side.of(self):owners()) do
+        local command = owner.commands[name]
+        if command then
+            local user = { name = self.user.name or "", access = self.user.access or "admin",
+                roles = json.list(self.user.roles or {}) }
+            if LEVELS[user.access] < LEVELS[command.access or "client"] then
+                return nil, { code = "NOPERM", message = ("`%s` needs a higher access level"):format(name) }
+            end
+            local ok, result = pcall(owner.vm.runtime.node_command, command.run, { user = user }, req or {})
+            if ok then return (json.decode(result)) end
+            return nil, type(result) == "table" and result or { code = "INTERNAL", message = tostring(result) }
+        end
+    end
+    words.fail(("no plugin or script has the node command '%s'"):format(name))
+end
+
+-- ---- Fakes ----
+
+--- A request that a plugin or a script has sent with `http`. It shows the values of secrets.
+---@class SentRequest
+---@field method string The method.
+---@field url string The whole URL.
+---@field path string The URL's path.
+---@field query table<string, string> The parameters of the URL's query.
+---@field headers table<string, string> The headers by lowercase name.
+---@field body string The body, which may be empty.
+---@field json? any The decoded body, if it was sent as JSON.
+---@field form? table<string, string> The fields of any other body, decoded as a form.
+
+--- A mail that a plugin or a script has sent.
+---@class SentMail
+---@field from string The sender's address.
+---@field to string The first recipient's address.
+---@field recipients string[] The addresses of all recipients, including `cc` and `bcc`.
+---@field subject string The subject.
+---@field text? string The plain text.
+---@field html? string The HTML.
+---@field attachments table[] The attachments, as they were passed to `mail`.
+---@field id? string The `id` that was passed to `mail`.
+---@field message string The encoded message that the relay would receive.
+
+--- Fakes a remote host. Requests to any other URL fail with `NOPERM`, as if the profile's `outgoing` lacked it.
+---@param prefix string The start of the URLs, such as `"https://crm.example"`. The longest prefix wins.
+---@param response? table|function A table with `status`, `headers` and `body`, or a function that receives a
+--- [SentRequest](#sentrequest) and returns one. It returns `nil, message` if the host cannot be reached. The default
+--- is status 200, and a `body` that is a table is sent as JSON.
+function House:fake_http(prefix, response) script_side.of(self).hosts[prefix] = response or {} end
+
+--- Fakes the mail relay, which otherwise accepts every mail.
+---@param relay? function It receives a [SentMail](#sentmail), and returns true or `nil, message, code`.
+function House:fake_mail(relay) script_side.of(self).relay = relay end
+
+--- Fakes a command for plugins and scripts. The fixture lacks the built-in node commands, such as `search`.
+---@param name string The command's name.
+---@param run function It receives the arguments of the call, and returns the response or `nil, message, code`.
+function House:fake_command(name, run) script_side.of(self).fake_commands[name] = run end
+
+--- Lists the HTTP requests that have reached a fake host.
+---@return SentRequest[] requests The requests, oldest first.
+function House:sent_http() return script_side.of(self).requests end
+
+--- Lists the mail that the relay has accepted.
+---@return SentMail[] mail The mail, oldest first.
+function House:sent_mail() return script_side.of(self).mail end
+
+--- Lists what plugins and scripts have logged or printed.
+---@return { level: string, text: string }[] lines The lines, oldest first.
+function House:logged() return script_side.of(self).lines end
+
+--- Reads a file that a script has written with `append`.
+---@param file string The file's name.
+---@return string|nil text The contents, or nil if nothing was written.
+function House:appended(file) return script_side.of(self).files[file] end
+
+return House

@@ -1,0 +1,140 @@
+-- The test fixture runs the routes, jobs and timers of plugins, and node scripts, in process.
+local crypto = require "usher.crypto"
+local test = require "usher.test"
+
+local function new_house(...) return test.house { rows = { "A stalls: ......" }, plugins = { ... } } end
+
+local function plugin_with(body) return ('return plugin { name = "p", %s }'):format(body) end
+
+--- Returns a house whose plugin runs `code` for GET /x/p/.
+local function house_running(code, needs)
+    return new_house(plugin_with(([[needs = { %s },
+        routes = { { "GET", "/", access = "public", run = function(ctx, req) %s end } }]]):format(needs or "", code)))
+end
+
+describe("the fixture with the CRM plugin", function()
+    local house
+    before_each(function()
+        house = new_house { "spec/data/plugins/crm", { url = "https://crm.example/new" }, { token = "top-secret" } }
+        house:grants "book 1 ann A1"
+    end)
+
+    it("retries a job with the same ID until the host accepts it", function()
+        house:fake_http("https://crm.example", { status = 503, body = "down" })
+        assert.matches("down", house:run_jobs()[1].error)
+        assert.equal(2, #house:advance "5s")
+        house:fake_http "https://crm.example"
+        house:advance "1h"
+        local sent = house:sent_http()
+        assert.same({ 4, "ann", "/new" }, { #sent, sent[4].json.customer, sent[4].path })
+        assert.equal(sent[1].headers["idempotency-key"], sent[4].headers["idempotency-key"])
+        assert.same({}, house:jobs())
+    end)
+
+    it("fails a request to a host that is not faked", function()
+        assert.matches("fake_http", house:run_jobs()[1].error)
+    end)
+
+    it("verifies a signature with the secret", function()
+        assert.equal(403, house:request("POST /x/crm/cancel/$ann").status)
+        local signature = crypto.hex(crypto.hmac_sha256("top-secret", house:order("ann").order .. ".x"))
+        local response = house:request("POST /x/crm/cancel/$ann",
+            { body = "x", headers = { ["X-Signature"] = signature } })
+        assert.same({ 200, "cancelled" }, { response.status, response.json.status })
+        assert.equal(405, house:request("GET /x/crm/cancel/1").status)
+    end)
+
+    it("follows changes to the plugin", function()
+        house:grants "change-plugin crm disable"
+        assert.same({}, house:run_jobs())
+        assert.equal(404, house:request("POST /x/crm/cancel/1").status)
+        house:grants "change-plugin crm enable"
+        house:grants "change-plugin crm set --set url=https://other.example/"
+        house:fake_http "https://other.example"
+        assert.is_nil(house:run_jobs()[1].error)
+    end)
+end)
+
+describe("the fixture", function()
+    it("checks the caller of a route", function()
+        local house = new_house(plugin_with [[routes = {
+            { "POST", "/staff", max_body = 9,
+                run = function(_, req) return { body = { req.user.name, req.form.a } } end },
+            { "GET", "/mine", access = "guest",
+                run = function(_, req) return { body = req.guest .. req.query.q } end } }]])
+        assert.equal(401, house:request("POST /x/p/staff").status)
+        assert.equal(401, house:as { guest = "ann" }:request("POST /x/p/staff").status)
+        assert.equal(403, house:request("POST /x/p/staff", { user = { access = "client" } }).status)
+        local bob = house:as { name = "bob", access = "operator" }
+        assert.same({ "bob", "b c" }, bob:request("POST /x/p/staff", { form = { a = "b c" } }).json)
+        assert.equal(413, bob:request("POST /x/p/staff", { body = "0123456789" }).status)
+        assert.equal("ann!", house:as { guest = "ann" }:request("GET /x/p/mine?q=%21").body)
+    end)
+
+    it("enforces what a plugin declares", function()
+        for code, problem in pairs {
+            ["usher.events()"] = "needs.commands",
+            ['http { url = "https://a.example" }'] = "add http = true",
+            ['mail { to = "a@b.example", subject = "s", text = "t" }'] = "add mail = true",
+            ["return ctx.secrets.key"] = "does not declare the secret",
+            ["return os.time()"] = "no global 'os'",
+        } do
+            local response = house_running(code):request "GET /x/p/"
+            assert.equal(500, response.status)
+            assert.matches(problem, response.error)
+        end
+        local house = house_running('return { body = { select(3, usher.call "plugins") } }', 'commands = { "plugins" }')
+        assert.equal("NOPERM", house:request("GET /x/p/").json[1])
+    end)
+
+    it("records the mail of a plugin that declares it", function()
+        local house = house_running([[assert(mail { to = "Ann <ann@a.example>", bcc = "b@a.example",
+            subject = "Grüße", text = "Hello" })]], "mail = true")
+        house:fake_mail(function() return nil, "mailbox full" end)
+        assert.matches("mailbox full", house:request("GET /x/p/").error)
+        house:fake_mail()
+        assert.equal(204, house:request("GET /x/p/").status)
+        local sent = house:sent_mail()
+        assert.same({ 1, "Grüße", "Hello" }, { #sent, sent[1].subject, sent[1].text })
+        assert.same({ "ann@a.example", "b@a.example" }, sent[1].recipients)
+    end)
+
+    it("runs a command once for each request ID", function()
+        local house = house_running('assert(usher.book { "1", "ann", "A1", request = "r" })', 'commands = { "book" }')
+        for _ = 1, 2 do assert.equal(204, house:request("GET /x/p/").status) end
+        assert.equal(1, #house:orders())
+    end)
+
+    it("fakes a node command and reads a stream", function()
+        local house = house_running([[return { stream = function(write)
+            for row in usher.each("search", { "x" }) do write(row) end end }]], 'commands = { "usher:search" }')
+        house:fake_command("search", function(arguments) return { arguments[1], "y" } end)
+        assert.equal("xy", house:request("GET /x/p/").body)
+    end)
+
+    it("runs timers at their times, and node commands", function()
+        local house = new_house(plugin_with [[timers = {
+                often = { every = "10h", run = function(ctx) ctx:set("n", (ctx:get "n" or 0) + 1) end },
+                daily = { every = "24h at 03:00 Europe/Berlin", run = function() log.info(date().time) end } },
+            commands = { command { name = "runs", kind = "node", access = "operator", summary = "s",
+                run = function(ctx) return { n = ctx:get "n" } end } }]])
+        house:advance "2d"
+        assert.same({ n = 4 }, house:node_command "runs")
+        assert.equal("NOPERM", select(2, house:as {}:node_command "runs").code)
+        local line = { level = "info", text = "02:00:00" }
+        assert.same({ line, line }, house:logged())
+    end)
+
+    it("runs a node script", function()
+        local house = new_house()
+        house:script [[
+            on_job("greet", function(job) append("out", job.data.name) end)
+            every("1m", function() assert(usher.enqueue { "greet", { name = "a" } }) end)
+            on("leader", function(event) append("out", event.node) end)
+            check("events", function() return "ok", #usher.events() .. " event" end)]]
+        house:advance "2m"
+        house:fire("leader", { node = "b" })
+        assert.equal("aab", house:appended "out")
+        assert.same({ "ok", "1 event" }, { house:check "events" })
+    end)
+end)
