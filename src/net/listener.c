@@ -39,6 +39,7 @@
 /* Per event loop iteration, so that a flood of connections cannot stall the loop. */
 #define ACCEPTS_PER_ITERATION 64
 
+/* Frees a closing listener and calls its callback, once all its handles and servers have closed. */
 static void listener_free_when_closed(struct listener *l)
 {
     if (!l->closing || l->handles > 0 || !l->resp_closed || !l->http_closed || !l->tls_closed) {
@@ -55,6 +56,8 @@ static void listener_free_when_closed(struct listener *l)
     }
 }
 
+/* Passes a connection on when protocol detection has stopped polling it, or closes it during
+ * shutdown. */
 static void on_pending_closed(uv_handle_t *h)
 {
     struct pending_conn *conn = h->data;
@@ -82,6 +85,8 @@ void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
     uv_close((uv_handle_t *)&conn->poll, on_pending_closed);
 }
 
+/* Peeks at a new connection's first bytes to detect its protocol, and waits for more if they are
+ * not enough. */
 static void on_readable(uv_poll_t *h, int status, int events)
 {
     struct pending_conn *conn = h->data;
@@ -127,6 +132,7 @@ static bool listener_is_loopback(const struct sockaddr_storage *a)
            (IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == 127));
 }
 
+/* Converts a socket address to a client address, in which IPv4 is mapped to IPv6. */
 static struct http_peer peer_of(const struct sockaddr_storage *a)
 {
     struct http_peer peer = { .local = listener_is_loopback(a),
@@ -168,6 +174,8 @@ static bool is_same_machine(int fd, const struct http_peer *from)
     return memcmp(to.address, from->address, sizeof to.address) == 0;
 }
 
+/* Starts polling an accepted socket for its first bytes. `web` is true for the HTTP port. The
+ * socket is closed on failure. */
 static void start_protocol_detection(struct listener *l, int fd, bool web, struct http_peer peer)
 {
     struct pending_conn *conn = mem_zalloc(sizeof *conn);
@@ -195,6 +203,8 @@ static void start_protocol_detection(struct listener *l, int fd, bool web, struc
     }
 }
 
+/* Accepts and closes one connection when descriptors have run out, by briefly releasing a spare
+ * one. */
 static void shed_connection(struct listener *l, int listening)
 {
     listener_warn_low_fds(l);
@@ -245,6 +255,7 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
     return !low_on_fds;
 }
 
+/* Accepts the connections that are waiting on a listening socket, up to ACCEPTS_PER_ITERATION. */
 static void listener_on_connection(uv_poll_t *h, int status, int events)
 {
     struct socket *s = h->data;
@@ -266,6 +277,7 @@ static void listener_on_connection(uv_poll_t *h, int status, int events)
     }
 }
 
+/* Ends protocol detection for connections that have not identified themselves within SILENT_MS. */
 static void on_sweep(uv_timer_t *t)
 {
     struct listener *l = t->data;
@@ -279,6 +291,8 @@ static void on_sweep(uv_timer_t *t)
 
 #define BACKLOG 512
 
+/* Starts listening on one resolved address. `web` is true for the HTTP port. Returns 0 or an errno
+ * value. */
 static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
 {
     int on = 1;
@@ -439,6 +453,7 @@ static void on_tls_closed(void *arg)
     listener_free_when_closed(l);
 }
 
+/* Counts one server as drained, and calls the drain callback after the last one. */
 static void on_drained(void *arg)
 {
     struct listener *l = arg;
@@ -484,6 +499,7 @@ void listener_close(struct listener *l, void (*cb)(void *arg), void *arg)
     }
 }
 
+/* Creates the HTTP server and starts listening on its address. */
 static int start_http(struct listener *l, struct error *e)
 {
     const struct http_options ho = { .env = l->o.tls != NULL ? tls_env(l->o.tls) : l->o.env,

@@ -51,6 +51,8 @@ static void send_http_error(const struct new_client *client, const char *status,
     send_and_close(client, response);
 }
 
+/* Tells an HTTP client that connected to the RESP port where HTTP is served, and closes the
+ * connection. */
 static void reject_misdirected_http(const struct listener *l, const struct new_client *client)
 {
     char text[ADDRESS_BYTES_MAX + 100];
@@ -142,6 +144,7 @@ static void dispatch_to_cluster(struct listener *l, int fd)
     cluster_accept(l->o.cluster, stream);
 }
 
+/* Passes a connection to the RESP server, or rejects it if there are too many. */
 static void dispatch_to_resp(struct listener *l, const struct new_client *client)
 {
     struct env_stream *stream;
@@ -164,6 +167,7 @@ static void dispatch_to_resp(struct listener *l, const struct new_client *client
     }
 }
 
+/* Passes a connection to the HTTP server, or rejects it if there are too many. */
 static void dispatch_to_http(struct listener *l, const struct new_client *client)
 {
     struct env_stream *stream = client->tls;
@@ -199,6 +203,8 @@ static void dispatch_client(struct listener *l, const struct new_client *client,
 
 /* ---- TLS ------------------------------------------------------------------------- */
 
+/* Detects the protocol inside a TLS connection and passes the connection on. Returns false if more
+ * bytes are needed. */
 static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origin from,
                                const uint8_t *bytes, size_t len)
 {
@@ -220,6 +226,7 @@ static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origi
     return true;
 }
 
+/* Starts the TLS handshake on a connection, or rejects it if TLS is not enabled. */
 static void dispatch_to_tls(struct listener *l, const struct pending_conn *conn)
 {
     struct env_stream *stream;
@@ -244,6 +251,7 @@ static bool allows_plaintext(const struct listener *l, const struct pending_conn
            (l->o.plain == PLAIN_FROM_HERE && conn->same_machine);
 }
 
+/* Tells a client in its own protocol that TLS is required, and closes the connection. */
 static void reject_plaintext(struct listener *l, const struct pending_conn *conn)
 {
     char text[ADDRESS_BYTES_MAX + 100];

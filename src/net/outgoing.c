@@ -19,6 +19,8 @@ struct outgoing {
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
+/* Adds a URL and its optional CA file to the allowlist. `key` followed by `name` is the profile key
+ * for error messages. */
 static int add_address(struct allowed_addresses *a, const char *url, const char *ca,
                        const char *key, const char *name, struct error *e)
 {
@@ -32,6 +34,7 @@ static int add_address(struct allowed_addresses *a, const char *url, const char 
     return code;
 }
 
+/* Adds the profile's outgoing addresses and webhook URLs to the allowlist. */
 static int allow_addresses(const struct config_outgoing *c, struct allowed_addresses *a,
                            struct error *e)
 {
@@ -89,6 +92,7 @@ static int check_own_list(const struct http_call *call, struct error *e)
     return code;
 }
 
+/* Starts an HTTP request for a script or a plugin, provided that its URL is allowed. */
 static int send_request(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
 {
     struct outgoing *o = arg;
@@ -116,6 +120,8 @@ static void list_webhooks(void *arg, struct buf *json)
     }
 }
 
+/* Appends the signatures of a message, made with the named webhook's secrets. Returns false if that
+ * webhook does not exist or signing fails. */
 static bool sign_message(void *arg, const char *webhook, const char *id, uint64_t seconds,
                          struct span body, struct buf *out)
 {
@@ -148,6 +154,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     }
 }
 
+/* Notifies the webhooks that a snapshot has replaced the store. */
 static void on_restored(void *arg, struct store *store)
 {
     struct outgoing *o = arg;

@@ -65,6 +65,8 @@ static void run_plain(struct http_exchange *x, const struct route *r, const stru
 
 /* ---- Reads -------------------------------------------------------------------------------- */
 
+/* Handles a GET route by running its read command, with the path wildcards and the query string as
+ * arguments. */
 static void run_read(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     size_t count = 0;
@@ -94,6 +96,7 @@ static void on_report_result(struct http_exchange *x, const struct answer *a)
     json_scan_free(&scan);
 }
 
+/* Handles a report route by running its command with --csv. */
 static void run_report(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     if (args_from_query(x, r->command, parts, 0)) {
@@ -102,12 +105,14 @@ static void run_report(struct http_exchange *x, const struct route *r, const str
     }
 }
 
+/* Opens the stream of changes for the event that the path names. */
 static void run_stream(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     (void)r;
     http_stream_open(x, parts[0]);
 }
 
+/* Serves the route's fixed file, or else the file that the path names. */
 static void run_page(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     page_serve(x, r->file != NULL ? span_of(r->file) : parts[0]);
@@ -161,6 +166,8 @@ static const struct route routes[] = {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
+/* Percent-decodes the path segments that matched wildcards, and calls the route's handler with
+ * them. */
 static void run(struct http_exchange *x, const struct route *r,
                 struct span parts[PATH_WILDCARDS_MAX])
 {
@@ -181,6 +188,8 @@ static void run(struct http_exchange *x, const struct route *r,
     }
 }
 
+/* Responds to a request that matches no route, taking into account which methods its path
+ * supports. */
 static void respond_unmatched(struct http_exchange *x)
 {
     struct span parts[PATH_WILDCARDS_MAX];

@@ -11,6 +11,7 @@
 
 size_t http_connections(const struct http *h) { return h->count; }
 
+/* Periodically checks every connection for timeouts and evicts expired list pages. */
 static void on_sweep(void *arg)
 {
     struct http *h = arg;
@@ -34,6 +35,7 @@ static void on_exchange_cleanup(struct http_exchange *x)
     shop_free(x);
 }
 
+/* Frees the server, and then calls its close callback. */
 static void free_server(struct http *h)
 {
     void (*cb)(void *) = h->cb;

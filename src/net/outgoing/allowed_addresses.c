@@ -99,6 +99,8 @@ int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, st
     return 0;
 }
 
+/* Returns true if an allowlist entry permits the URL `p`. An entry whose path is "/" permits every
+ * path. */
 static bool covers(const struct url_parts *rule, const struct url_parts *p)
 {
     return strcmp(rule->scheme, p->scheme) == 0 && strcmp(rule->port, p->port) == 0 &&

@@ -47,6 +47,7 @@ static void free_transfer(struct http_transfer *t)
     mem_free(t);
 }
 
+/* Passes the result of a request to its callback, and frees the transfer. */
 static void end_transfer(struct http_transfer *t, CURLcode rc)
 {
     struct http_reply r;
@@ -56,6 +57,7 @@ static void end_transfer(struct http_transfer *t, CURLcode rc)
     free_transfer(t);
 }
 
+/* Completes all requests that libcurl reports as finished. */
 static void end_finished(struct http_client *c)
 {
     int left;
@@ -71,6 +73,7 @@ static void end_finished(struct http_client *c)
 
 /* ---- Sockets and the timer ------------------------------------------------------------------- */
 
+/* Passes a socket's readiness to libcurl, and completes the requests that have finished. */
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct watched_socket *w = poll->data;
@@ -89,6 +92,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     end_finished(c);
 }
 
+/* Tells libcurl that its timeout has expired, and completes the requests that have finished. */
 static void on_time(void *arg)
 {
     struct http_client *c = arg;
@@ -97,6 +101,7 @@ static void on_time(void *arg)
     end_finished(c);
 }
 
+/* Implements CURLMOPT_TIMERFUNCTION. A negative `after_ms` stops the timer. */
 static int set_timer(CURLM *multi, long after_ms, void *arg)
 {
     struct http_client *c = arg;
@@ -111,6 +116,7 @@ static int set_timer(CURLM *multi, long after_ms, void *arg)
 
 static void poll_closed(uv_handle_t *handle) { mem_free(handle->data); }
 
+/* Creates the poll handle for one of libcurl's sockets. Returns NULL on failure. */
 static struct watched_socket *watch_new(struct http_client *c, curl_socket_t s)
 {
     struct watched_socket *w = mem_zalloc(sizeof *w);
@@ -125,6 +131,8 @@ static struct watched_socket *watch_new(struct http_client *c, curl_socket_t s)
     return w;
 }
 
+/* Implements CURLMOPT_SOCKETFUNCTION by starting, changing or stopping the polling of a socket.
+ * `known` is its existing watcher, if any. */
 static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *known)
 {
     struct http_client *c = arg;
@@ -149,6 +157,8 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
 
 /* ---- Starting requests ----------------------------------------------------------------------- */
 
+/* Rejects a script's request if scripts have too many open. The node's own requests are not
+ * limited. */
 static int check_call(const struct http_client *c, const struct http_call *call, struct error *e)
 {
     if (!call->own && c->scripts >= OUTGOING_CALLS_MAX) {

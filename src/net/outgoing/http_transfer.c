@@ -12,6 +12,7 @@
 
 /* ---- The response ---------------------------------------------------------------------------- */
 
+/* Collects response body bytes for libcurl. Returning 0 aborts a response that is too large. */
 static size_t on_body(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
@@ -59,6 +60,7 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
 
 /* ---- The request ----------------------------------------------------------------------------- */
 
+/* Returns true if `s` is an HTTP token, as required for methods and header names. */
 static bool is_token(struct span s)
 {
     static const char others[] = "!#$%&'*+-.^_`|~";
@@ -123,6 +125,8 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
     return code;
 }
 
+/* Builds the request's headers, and suppresses the Expect and Content-Type headers that libcurl
+ * would add. */
 static int add_headers(struct http_transfer *t, const struct http_call *call, struct error *e)
 {
     int code = add_header(t, "Expect:", e); /* saves the round trip for 100 Continue */
@@ -192,6 +196,8 @@ static int before_sending(void *arg, char *remote_ip, char *local_ip, int remote
     return t->resend_rejected ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
+/* Configures the libcurl handle for a request, with redirects and proxies disabled. `ca` is an
+ * optional CA file. */
 static void set_options(struct http_transfer *t, const struct http_call *call, const char *ca)
 {
     static const char *const idempotent[] = { "GET",     "HEAD",  "PUT", "DELETE",
@@ -224,6 +230,7 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     set_body(easy, call);
 }
 
+/* Validates a request's method, timeout and body size. */
 static int check_call(const struct http_call *call, struct error *e)
 {
     if (!is_token(span_of(call->method)) || strlen(call->method) > 20 ||

@@ -120,6 +120,7 @@ static void run_submission(void *arg)
 
 /* ---- On the event loop ---- */
 
+/* Makes the thread that is sending this message give up. */
 static void abort_submission(struct mail_submission *m)
 {
     atomic_store(&m->aborted, true);
@@ -177,6 +178,7 @@ static void finish_submission(struct mail_submission *m)
     free_submission(m);
 }
 
+/* Completes, on the event loop, the messages whose threads have finished. */
 static void on_wakeup(uv_async_t *handle)
 {
     struct mail_client *c = handle->data;

@@ -38,6 +38,8 @@ static float seat_width(const struct chart *c)
     return samples[count / 2];
 }
 
+/* Appends one seat as a JSON object. Its coordinates are divided by `width`, the typical distance
+ * between seats. */
 static void put_seat(struct buf *out, const struct chart *c, uint32_t number, float width)
 {
     static const struct {
@@ -65,6 +67,7 @@ static void put_seat(struct buf *out, const struct chart *c, uint32_t number, fl
     buf_put_u8(out, '}');
 }
 
+/* Appends the JSON member "areas", which lists the chart's standing areas. */
 static void put_areas(struct buf *out, const struct chart *c)
 {
     json_put_key(out, "areas");

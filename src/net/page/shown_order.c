@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/json_read.h"
 
+/* Copies an ID as a NUL-terminated string. An ID that is too long becomes empty. */
 static void copy_id(char out[ID_BYTES_MAX + 1], struct span text)
 {
     size_t n = text.len <= ID_BYTES_MAX ? text.len : 0;

@@ -88,6 +88,7 @@ void visitors_free(struct visitors *v)
     mem_free(v);
 }
 
+/* Returns the entry for the network that contains `address`, or NULL. */
 static struct guest_network *find(struct visitors *v, const uint8_t address[16])
 {
     uint8_t network[16];
@@ -155,6 +156,7 @@ static unsigned quota_used(const struct visitors *v, const struct guest_network 
     return sum;
 }
 
+/* Returns the seconds until `then_ms`, rounded up and at least 1. */
 static unsigned seconds_until(uint64_t then_ms, uint64_t now_ms)
 {
     return then_ms > now_ms ? (unsigned)((then_ms - now_ms + 999) / 1000) : 1;

@@ -28,6 +28,7 @@
 static void resume_reading(struct resp_conn *c);
 static void drain_check(struct resp *r);
 
+/* Cancels and frees all pending requests of a connection. */
 static void drop_requests(struct resp_conn *c)
 {
     while (c->requests.first != NULL) {
@@ -41,6 +42,8 @@ static void drop_requests(struct resp_conn *c)
     c->pending = 0;
 }
 
+/* Frees a connection after its stream has closed, and continues a pending shutdown of the
+ * server. */
 static void on_closed(void *arg, int status)
 {
     struct resp_conn *c = arg;
@@ -61,6 +64,7 @@ static void on_closed(void *arg, int status)
     resp_free_when_closed(r);
 }
 
+/* Returns how many written bytes the stream has not sent yet. */
 static size_t queued_in_stream(const struct resp_conn *c)
 {
     return c->writing && !c->closing ? c->stream_ops->stream_queued(c->stream) : 0;
@@ -145,6 +149,8 @@ static bool drain_linger(struct resp_conn *c)
     return true;
 }
 
+/* Ends a connection for shutdown: stops reading, subscriptions and its script, and lets pending
+ * responses finish. */
 static void begin_drain(struct resp_conn *c)
 {
     if (c->closing || c->linger_ms != 0) {
@@ -158,6 +164,7 @@ static void begin_drain(struct resp_conn *c)
     resp_conn_end(c);
 }
 
+/* Calls the drain callback once the last connection has closed. */
 static void drain_check(struct resp *r)
 {
     if (r->draining && r->count == 0 && r->drained != NULL) {
@@ -208,6 +215,8 @@ static void drop_largest_backlog(struct resp_conn *largest)
     }
 }
 
+/* Writes the buffered responses to the stream unless a write is in progress. Disconnects a client
+ * that has too much unread output. */
 static void write_out(struct resp_conn *c)
 {
     size_t limit = OUT_BYTES_MAX;
@@ -229,6 +238,7 @@ static void write_out(struct resp_conn *c)
     c->pushed_out = 0;
 }
 
+/* Schedules the next write after the stream has sent everything. */
 static void on_drained(void *arg)
 {
     struct resp_conn *c = arg;
@@ -286,6 +296,7 @@ void resp_conn_set_reading(struct resp_conn *c, bool on)
     }
 }
 
+/* Handles the end of the client's input. */
 static void on_ended(void *arg)
 {
     struct resp_conn *c = arg;
@@ -305,6 +316,7 @@ static void on_ended(void *arg)
     }
 }
 
+/* Parses received bytes, and stops reading if too many requests are pending. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct resp_conn *c = arg;
@@ -391,6 +403,8 @@ static bool is_idle_unauthenticated(const struct resp_conn *c, uint64_t now)
     return !open && now >= c->last_request_ms + UNAUTHENTICATED_MS;
 }
 
+/* Returns true if a connection should be closed because it is stalled, idle without authentication,
+ * or has lingered long enough. */
 static bool has_timed_out(struct resp_conn *c, uint64_t now)
 {
     return is_stalled(c, now) || is_idle_unauthenticated(c, now) ||
@@ -406,6 +420,8 @@ static bool is_partitioned(const struct resp *r)
     return c != NULL && cluster_local_ready(c, &e) == 0 && cluster_check_current(c, &e) != 0;
 }
 
+/* Updates the command rate, closes connections that have timed out, and ends event subscriptions if
+ * this node is partitioned. */
 static void on_sweep(uv_timer_t *t)
 {
     struct resp *r = t->data;

@@ -4,6 +4,7 @@
 
 #include "net/resp/conn.h"
 
+/* Appends a RESP header line: the type character, a decimal number and CR LF. */
 static void put_head(struct buf *b, char type, int64_t v)
 {
     char text[24];

@@ -38,12 +38,14 @@ bool resp_conn_can_parse(const struct resp_conn *c)
            c->pending_bytes < PIPELINE_BYTES_MAX && resp_conn_unsent(c) < OUT_BYTES_SOFT;
 }
 
+/* Returns the maximum size of a request, which is smaller until the client has authenticated. */
 static size_t request_size_limit(const struct resp_conn *c)
 {
     bool open = c->authenticated || access_count(c->server->o.access) == 0;
     return open ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
 }
 
+/* Queues an error response, ends the connection and returns PARSE_BAD. */
 static enum parsed protocol_error(struct resp_conn *c, const char *text)
 {
     struct resp_request *req = request_new(c->server);
@@ -93,6 +95,7 @@ void request_resolve_args(struct resp_request *req)
     }
 }
 
+/* Queues a fully parsed request on its connection and starts running it. */
 static void dispatch_request(struct resp_conn *c, struct resp_request *req)
 {
     request_resolve_args(req);
@@ -148,6 +151,7 @@ static enum parsed reject_and_skip(struct resp_conn *c, const char *hint, const 
     return PARSED;
 }
 
+/* Parses the "*COUNT" line that starts a request. */
 static enum parsed begin_array(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
@@ -175,6 +179,7 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
                                                        "a request can have at most 4096 arguments");
 }
 
+/* Parses the "$LENGTH" line that starts an argument, and enforces the request size limit. */
 static enum parsed begin_arg(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
@@ -203,6 +208,7 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
     return add_arg(r->building, (size_t)length) ? PARSED : protocol_error(c, "out of memory");
 }
 
+/* Consumes the available bytes of the current argument, and its final CR LF. */
 static enum parsed read_arg(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
@@ -228,6 +234,7 @@ static enum parsed read_arg(struct resp_conn *c, struct input *in)
     return PARSED;
 }
 
+/* Dispatches a request after its last argument, unless it was rejected and is being skipped. */
 static enum parsed end_array(struct resp_conn *c)
 {
     struct resp_input *r = &c->in;
@@ -277,6 +284,7 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
     }
 }
 
+/* Parses and dispatches an inline command, which is one line of plain text. */
 static enum parsed read_line(struct resp_conn *c, struct input *in)
 {
     const char *p = in->p;
@@ -309,6 +317,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
 
 /* ---- Main loop ------------------------------------------------------------------------------- */
 
+/* Parses the next part of a request: a header line, an argument or an inline command. */
 static enum parsed parse_step(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
@@ -324,11 +333,13 @@ static enum parsed parse_step(struct resp_conn *c, struct input *in)
     return r->in_arg ? read_arg(c, in) : begin_arg(c, in);
 }
 
+/* Returns true if no partial request and no unparsed input is buffered. */
 static bool between_requests(const struct resp_conn *c)
 {
     return c->in.building == NULL && !c->in.skipping && c->in.rest_at == c->in.rest.len;
 }
 
+/* Parses requests until the input runs out, an error occurs or flow control stops it. */
 static void parse(struct resp_conn *c, struct input *in)
 {
     while (resp_conn_can_parse(c) && parse_step(c, in) == PARSED) {
@@ -360,6 +371,7 @@ void parse_buffered(struct resp_conn *c)
     start_partial_timeout(c);
 }
 
+/* Saves input for later parsing, after discarding what has already been parsed. */
 static void buffer_input(struct resp_conn *c, const char *bytes, size_t len)
 {
     struct resp_input *r = &c->in;

@@ -35,6 +35,7 @@ static bool has_request_id(const struct resp_request *req)
     return false;
 }
 
+/* Returns true if the argument at position `skip` names a transaction command that writes. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req, size_t skip)
 {
     const struct command_def *def =
@@ -63,6 +64,8 @@ static unsigned count_identical(struct resend_state *r, uint64_t hash)
     return n;
 }
 
+/* Warns if this write, identified by `hash`, matches one whose connection was recently lost,
+ * because it may run twice. */
 static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, uint64_t hash)
 {
     struct lost_writes *l = &c->server->lost;

@@ -31,6 +31,7 @@ void verb_ok(struct resp_request *req)
     resp_complete(req);
 }
 
+/* Implements PING. As in Redis, a RESP2 subscriber gets the response as an array. */
 static void verb_ping(struct resp_conn *c, struct resp_request *req)
 {
     struct buf *b = resp_output(req);
@@ -63,6 +64,7 @@ static void verb_select(struct resp_conn *c, struct resp_request *req)
     }
 }
 
+/* Implements RESET, which returns the connection to its initial, unauthenticated state. */
 static void verb_reset(struct resp_conn *c, struct resp_request *req)
 {
     multi_free(c);

@@ -33,6 +33,7 @@ static bool to_scalar(const uint8_t *bytes, int len, const BIGNUM *order, BIGNUM
            BN_add_word(out, 1) == 1;
 }
 
+/* Builds the P-256 key pair whose private scalar is `number`. Returns NULL on failure. */
 static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *ctx)
 {
     uint8_t point_bytes[POINT_BYTES];
@@ -121,6 +122,8 @@ static bool fill_ca_fields(X509 *x, EVP_PKEY *key)
            certificate_add_extension(x, x, NID_subject_key_identifier, "hash");
 }
 
+/* Derives the CA's key and self-signed certificate from `seed`, always with the same result.
+ * Returns false on failure. */
 static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
 {
     EC_GROUP *group = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1);

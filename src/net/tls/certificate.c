@@ -51,6 +51,7 @@ static BIO *open_pem(const char *path, struct error *e)
     return bio;
 }
 
+/* Reads the leaf certificate and any intermediate certificates from a PEM file. */
 static int read_chain(const char *path, struct certificate *out, struct error *e)
 {
     BIO *bio = open_pem(path, e);
@@ -80,6 +81,7 @@ static int read_chain(const char *path, struct certificate *out, struct error *e
                   : error_set(e, ERR_BADARG, "%s: an intermediate certificate is corrupt", path);
 }
 
+/* Reads a private key from a PEM file. A key with a passphrase is rejected. */
 static int read_key(const char *path, struct certificate *out, struct error *e)
 {
     bool encrypted = false;

@@ -31,6 +31,8 @@ struct renewal {
 
 /* ---- The context --------------------------------------------------------------------------- */
 
+/* Creates a server context for a certificate, or returns NULL. It copies the session ticket keys of
+ * `previous`, if given, so that sessions can resume. */
 static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *previous)
 {
     unsigned char tickets[TICKET_BYTES];
@@ -68,6 +70,7 @@ static const char *format_date(int64_t time_s, char out[32])
     return out;
 }
 
+/* Makes new connections use this certificate. */
 static int install_certificate(struct tls *t, struct certificate *c, struct error *e)
 {
     SSL_CTX *x = context_new(c, t->context);
@@ -83,6 +86,8 @@ static int install_certificate(struct tls *t, struct certificate *c, struct erro
 
 /* ---- Renewal ------------------------------------------------------------------------------- */
 
+/* Issues a certificate from the cluster's CA if there is one, and otherwise reads the configured
+ * files. */
 static int get_certificate(const struct tls *t, int64_t now_s, struct certificate *out,
                            struct error *e)
 {
@@ -105,12 +110,14 @@ static int64_t now_s(const struct tls *t)
     return (int64_t)(t->inner->ops->wall_ms(t->inner) / 1000);
 }
 
+/* Obtains the new certificate on a background thread. */
 static void renewal_run(struct env_job *job)
 {
     struct renewal *r = job->arg;
     r->code = get_certificate(r->tls, r->now_s, &r->new_certificate, &r->e);
 }
 
+/* Installs the renewed certificate, or logs why the old one stays in use. */
 static void renewal_done(struct env_job *job)
 {
     struct renewal *r = job->arg;
@@ -159,6 +166,8 @@ static void warn_if_expiring(const struct tls *t)
     }
 }
 
+/* Periodically renews a certificate from the cluster's CA, or warns that one from files is
+ * expiring. */
 static void on_check(void *arg)
 {
     struct tls *t = arg;
@@ -172,6 +181,7 @@ static void on_check(void *arg)
 
 /* ---- Startup and shutdown -------------------------------------------------------------------- */
 
+/* Copies the host names and file paths from the options. Returns false if memory runs out. */
 static bool copy_options(struct tls *t, const struct tls_options *o)
 {
     size_t count = 0;
@@ -205,6 +215,7 @@ static int prepare(struct tls *t, const struct tls_options *o, int64_t now, stru
     return code != 0 ? code : install_certificate(t, c, e);
 }
 
+/* Frees the TLS state with its OpenSSL context, CA and copied options. */
 static void free_prepared(struct tls *t)
 {
     SSL_CTX_free(t->context);

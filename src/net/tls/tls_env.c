@@ -21,11 +21,13 @@ static struct env_timer *timer_new(struct env *env, void (*cb)(void *arg), void 
 }
 
 static void defer(struct env *env, struct env_defer *d) { inner(env)->ops->defer(inner(env), d); }
+/* Cancels a deferred call in the underlying env. */
 static void undefer(struct env *env, struct env_defer *d)
 {
     inner(env)->ops->undefer(inner(env), d);
 }
 
+/* Forwards the request to keep polling until `until_ns` to the underlying env. */
 static void stay_awake(struct env *env, uint64_t until_ns)
 {
     inner(env)->ops->stay_awake(inner(env), until_ns);
@@ -65,6 +67,7 @@ static int list_dir(struct env *env, const char *path, env_names_cb cb, void *ar
     return inner(env)->ops->list_dir(inner(env), path, cb, arg, e);
 }
 
+/* Gets the free disk space at `path` from the underlying env. */
 static int free_bytes(struct env *env, const char *path, uint64_t *bytes, struct error *e)
 {
     return inner(env)->ops->free_bytes(inner(env), path, bytes, e);
@@ -77,6 +80,8 @@ struct connect_request {
     void *arg;
 };
 
+/* Wraps a new outgoing connection in a stream of this env, and passes it to the caller's
+ * callback. */
 static void on_connected(void *arg, int status, struct env_stream *s)
 {
     struct connect_request d = *(struct connect_request *)arg;
@@ -85,6 +90,7 @@ static void on_connected(void *arg, int status, struct env_stream *s)
     d.cb(d.arg, status == 0 && plain == NULL ? ERR_NOMEM : status, plain);
 }
 
+/* Opens an outgoing connection without TLS. */
 static void connect_plain(struct env *env, const char *address, env_connect_cb cb, void *arg)
 {
     struct connect_request *d = mem_must_alloc(sizeof *d);

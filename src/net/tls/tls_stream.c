@@ -72,6 +72,7 @@ static const struct env_ops *ops_of(const struct tls_stream *s) { return s->tls-
 
 /* ---- The BIO ------------------------------------------------------------------------------- */
 
+/* Gives OpenSSL the received ciphertext, or tells it to retry if there is none. */
 static int bio_read(BIO *bio, char *out, size_t len, size_t *got)
 {
     struct tls_stream *s = BIO_get_data(bio);
@@ -86,6 +87,7 @@ static int bio_read(BIO *bio, char *out, size_t len, size_t *got)
     return 1;
 }
 
+/* Collects the ciphertext that OpenSSL wants to send. */
 static int bio_write(BIO *bio, const char *data, size_t len, size_t *put)
 {
     struct tls_stream *s = BIO_get_data(bio);
@@ -94,12 +96,14 @@ static int bio_write(BIO *bio, const char *data, size_t len, size_t *put)
     return !s->encrypted.failed;
 }
 
+/* Reports success for OpenSSL's flush requests, and supports no other BIO control. */
 static long bio_ctrl(BIO *bio, int what, long number, void *pointer)
 {
     (void)bio, (void)number, (void)pointer;
     return what == BIO_CTRL_FLUSH;
 }
 
+/* Frees a stream, and completes a pending shutdown of TLS if it was the last one. */
 static void stream_free(struct tls_stream *s)
 {
     struct tls *t = s->tls;
@@ -142,6 +146,8 @@ static void leave_waiting_lists(struct tls_stream *s)
     }
 }
 
+/* Sends the remaining ciphertext and closes the underlying stream. The owner will be given
+ * `status`. */
 static void close_inner(struct tls_stream *s, int status)
 {
     if (!s->closing) {
@@ -189,6 +195,8 @@ static void send_close_notify(struct tls_stream *s)
     ops_of(s)->stream_finish(s->inner);
 }
 
+/* Encrypts and sends the buffered plaintext while the underlying stream has space, and then
+ * close_notify if the stream is finishing. */
 static void encrypt_pending(struct tls_stream *s)
 {
     if (s->plaintext.len == 0) {
@@ -334,6 +342,8 @@ static bool has_input(const struct tls_stream *s)
     return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
 }
 
+/* Decrypts the received records and passes them to the owner, until it pauses or closes the
+ * stream. */
 static void deliver_plaintext(struct tls_stream *s)
 {
     size_t len = 1;
@@ -416,6 +426,7 @@ void tls_stream_pause(struct env_stream *stream, bool paused)
 
 /* ---- Handshakes ---------------------------------------------------------------------------- */
 
+/* Advances the TLS handshake, and starts protocol detection when it is complete. */
 static void continue_handshake(struct tls_stream *s)
 {
     ERR_clear_error();
@@ -452,6 +463,8 @@ static void run_handshakes(void *arg)
     }
 }
 
+/* Buffers handshake bytes and pauses reading until this stream's turn in the queue of
+ * handshakes. */
 static void queue_handshake(struct tls_stream *s, const uint8_t *bytes, size_t len)
 {
     struct tls *t = s->tls;
@@ -470,6 +483,8 @@ static void queue_handshake(struct tls_stream *s, const uint8_t *bytes, size_t l
 
 /* ---- Events of the underlying stream --------------------------------------------------------- */
 
+/* Handles bytes from the underlying stream according to the connection's phase. A stream without
+ * TLS passes them through. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct tls_stream *s = arg;
@@ -489,6 +504,8 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     }
 }
 
+/* Encrypts more output when the underlying stream has drained, and notifies the owner once nothing
+ * is left. */
 static void on_drained(void *arg)
 {
     struct tls_stream *s = arg;
@@ -503,6 +520,7 @@ static void on_drained(void *arg)
     }
 }
 
+/* Handles the end of the underlying stream's input. */
 static void on_ended(void *arg)
 {
     struct tls_stream *s = arg;
@@ -513,6 +531,7 @@ static void on_ended(void *arg)
     }
 }
 
+/* Notifies the owner that the underlying stream has closed, and frees this stream. */
 static void on_closed(void *arg, int status)
 {
     struct tls_stream *s = arg;
@@ -537,6 +556,7 @@ static const struct env_stream_events inner_events = {
 
 /* ---- Creating streams ------------------------------------------------------------------------ */
 
+/* Wraps the stream `inner`. If memory runs out, closes it and returns NULL. */
 static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
 {
     struct tls_stream *s = mem_zalloc(sizeof *s);
@@ -636,6 +656,7 @@ static uint64_t phase_timeout_ms(enum stream_phase phase)
     }
 }
 
+/* Periodically closes connections that have stayed too long in a phase before being open. */
 static void sweep(void *arg)
 {
     struct tls *t = arg;

@@ -50,6 +50,7 @@ static void next_job(struct backlog *b, bool sync);
 
 /* ---- On a worker thread ---------------------------------------------------------------------- */
 
+/* Opens the backlog file with this ID for writing, creating it if necessary. */
 static int open_file(struct backlog *b, uint64_t id, struct env_file **out)
 {
     char path[BACKLOG_PATH_BYTES];
@@ -57,6 +58,7 @@ static int open_file(struct backlog *b, uint64_t id, struct env_file **out)
     return b->env->ops->file_open(b->env, path, ENV_WRITE | ENV_CREATE, out, &b->writer->error);
 }
 
+/* Syncs the previous backlog file, which is full. */
 static int sync_full_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -69,6 +71,8 @@ static int sync_full_file(struct backlog *b)
     return code;
 }
 
+/* Appends the batch to the current backlog file, and syncs it if requested. A failed write is
+ * truncated away. */
 static int write_batch(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -96,6 +100,7 @@ static int write_batch(struct backlog *b)
     return code == 0 && w->sync && w->named ? ops->sync_dir(b->env, b->dir, &w->error) : code;
 }
 
+/* Writes the batch and deletes obsolete backlog files, on a background thread. */
 static void job_run(struct env_job *job)
 {
     struct backlog *b = job->arg;
@@ -112,6 +117,7 @@ static void job_run(struct env_job *job)
 
 static struct backlog_file *newest(struct backlog *b) { return &b->files[b->count - 1]; }
 
+/* Logs when writing the backlog starts to fail, and when it works again. */
 static void log_write_state(struct backlog_writer *w)
 {
     if (w->code != 0 && !w->failing) {
@@ -122,6 +128,7 @@ static void log_write_state(struct backlog_writer *w)
     w->failing = w->code != 0;
 }
 
+/* Records the outcome of a write, notifies the readers of new records and starts the next write. */
 static void job_done(struct env_job *job)
 {
     struct backlog *b = job->arg;
@@ -150,6 +157,7 @@ static void job_done(struct env_job *job)
     }
 }
 
+/* Removes the oldest file from the backlog's list. A later job deletes it from the disk. */
 static void drop_oldest(struct backlog *b)
 {
     ASSERT(b->count > 1);
@@ -186,6 +194,8 @@ static void choose_file(struct backlog *b)
     w->file = *newest(b);
 }
 
+/* Starts a job that writes the buffered records, syncs if `sync` is true and deletes old files,
+ * unless one is running or there is nothing to do. */
 static void next_job(struct backlog *b, bool sync)
 {
     struct backlog_writer *w = b->writer;
@@ -295,6 +305,7 @@ struct found_ids {
     struct buf ids;
 };
 
+/* Collects the ID of a directory entry whose name is a positive number. */
 static void on_name(void *arg, const char *name)
 {
     struct found_ids *found = arg;
@@ -343,6 +354,7 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
     return 0;
 }
 
+/* Creates or reads the backlog directory at startup. `applied` is the node's applied log index. */
 static int open_files(struct backlog *b, uint64_t applied, struct error *e)
 {
     struct backlog_writer *w = b->writer;

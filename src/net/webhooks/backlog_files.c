@@ -10,6 +10,8 @@
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
+/* Starts a record of the given kind, leaving space for its length and checksum. Returns its offset,
+ * for end_record(). */
 static size_t begin_record(struct buf *b, int record)
 {
     size_t at = b->len;
@@ -19,6 +21,7 @@ static size_t begin_record(struct buf *b, int record)
     return at;
 }
 
+/* Fills in the length and checksum of the record that starts at offset `at`. */
 static void end_record(struct buf *b, size_t at)
 {
     if (!b->failed) {
@@ -62,6 +65,7 @@ void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
     end_record(b, at);
 }
 
+/* Decodes the payload of a backlog record. Returns false if it is malformed. */
 static bool read_fields(struct reader *r, struct backlog_entry *out)
 {
     out->record = reader_u8(r);
@@ -113,6 +117,7 @@ void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES])
     (void)snprintf(out, BACKLOG_PATH_BYTES, "%s/%012" PRIu64, dir, id);
 }
 
+/* Reads the HEAD record at the start of a backlog file into `f`, and sets `len` to its size. */
 static int read_head(struct span bytes, struct backlog_file *f, const char *path, size_t *len,
                      struct error *e)
 {
@@ -127,6 +132,8 @@ static int read_head(struct span bytes, struct backlog_file *f, const char *path
     return 0;
 }
 
+/* Scans a file's records from offset `at`, to find the last log index covered, the message counts
+ * by kind and the file's valid length. */
 static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint64_t *reached,
                       uint64_t totals[MESSAGE_KINDS])
 {

@@ -43,6 +43,8 @@ static size_t find_file(const struct backlog *b, const struct backlog_cursor *p)
     return i > 0 ? i - 1 : 0;
 }
 
+/* Moves the cursor to the start of a file. `jumped` is true if records before that file may have
+ * been skipped. */
 static void begin_file(struct backlog_cursor *p, const struct backlog_file *f, bool jumped)
 {
     p->begun = true;
@@ -85,6 +87,7 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
 
 /* ---- Decoding a chunk ------------------------------------------------------------------------ */
 
+/* Processes a file's HEAD record, and reports a gap if messages before the file were missed. */
 static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
@@ -99,6 +102,7 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
     }
 }
 
+/* Passes a message to the reader and advances the cursor, unless the cursor is already past it. */
 static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
 {
     struct backlog_cursor *p = r->cursor;
@@ -111,6 +115,7 @@ static void deliver_if_after_cursor(struct backlog_reading *r, const struct chan
     r->on->message(r->arg, m, false);
 }
 
+/* Processes one backlog record according to its kind, and advances the cursor. */
 static void handle_record(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
@@ -137,6 +142,8 @@ static void skip_file(struct backlog *b, struct backlog_cursor *p)
     p->jumped = true;
 }
 
+/* Processes the complete records that were read, and skips the rest of the file if it is
+ * damaged. */
 static void decode_chunk(struct backlog_reading *r)
 {
     struct backlog_cursor *p = r->cursor;
@@ -154,6 +161,7 @@ static void decode_chunk(struct backlog_reading *r)
     }
 }
 
+/* Decodes the chunk that was read, unless the read was canceled, and frees the job. */
 static void job_done(struct env_job *job)
 {
     struct backlog_reading *r = job->arg;
@@ -168,6 +176,7 @@ static void job_done(struct env_job *job)
     mem_free(r);
 }
 
+/* Reads a chunk of a backlog file on a background thread. */
 static void job_run(struct env_job *job)
 {
     struct backlog_reading *r = job->arg;

@@ -37,6 +37,7 @@ int message_kind_parse(struct span word)
     return -1;
 }
 
+/* Starts a webhook's JSON body with its type and timestamp, up to the value of "data". */
 static void put_head(struct buf *b, const char *type, uint64_t time_ms)
 {
     time_t seconds = (time_t)(time_ms / 1000);
@@ -74,6 +75,7 @@ struct message_builder {
     bool failed;
 };
 
+/* Passes the message in t->body to the builder's callback. */
 static void emit_message(struct message_builder *t, int kind, uint32_t event)
 {
     struct change_message m = { .index = t->index,
@@ -88,6 +90,7 @@ static void emit_message(struct message_builder *t, int kind, uint32_t event)
     }
 }
 
+/* Returns true if any webhook subscribes to this kind of message. */
 static bool is_wanted(const struct message_builder *t, int kind)
 {
     return (t->kinds & (1u << kind)) != 0;
@@ -111,6 +114,7 @@ static void add_offer(struct message_builder *t, struct span payload)
     json_scan_free(&s);
 }
 
+/* Returns true if the order is a hold that this entry offered to a customer on the waiting list. */
 static bool is_offer(const struct message_builder *t, const struct order *o)
 {
     struct reader r;
@@ -123,6 +127,7 @@ static bool is_offer(const struct message_builder *t, const struct order *o)
     return false;
 }
 
+/* Returns the kind of message for an order that `effect` has changed. */
 static int kind_of(const struct message_builder *t, int effect, const struct order *o)
 {
     switch (effect) {
@@ -143,6 +148,8 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
     }
 }
 
+/* Builds the body of an order message in t->body. An order that is still active also lists the
+ * seats that it gave up. */
 static void write_order(struct message_builder *t, int kind, const struct order *o)
 {
     struct buf *b = &t->body, *freed = &t->change.freed;
@@ -158,6 +165,7 @@ static void write_order(struct message_builder *t, int kind, const struct order 
     t->failed = t->failed || freed->failed;
 }
 
+/* Emits the message for the order whose seat changes were being collected, if there is one. */
 static void end_order(struct message_builder *t)
 {
     const struct order *o = t->change.order;
@@ -174,6 +182,7 @@ static void end_order(struct message_builder *t)
     t->number++;
 }
 
+/* Appends a released seat or standing place to a comma-separated list of JSON objects. */
 static void put_freed(struct buf *b, const struct change *c)
 {
     const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
@@ -195,6 +204,8 @@ static void put_freed(struct buf *b, const struct change *c)
     buf_put_u8(b, '}');
 }
 
+/* Collects one seat change. A change to a different order first completes the previous order's
+ * message. */
 static void on_change(void *arg, const struct change *c)
 {
     struct message_builder *t = arg;
@@ -277,6 +288,8 @@ static void emit_check_in(struct message_builder *t, struct span data)
     t->number++;
 }
 
+/* Decodes one transaction's effects, emitting event messages and recording what is needed for the
+ * other messages. */
 static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
 {
     struct reader r;

@@ -20,6 +20,7 @@ struct order_act {
     bool has_metadata, has_price, belongs;
 };
 
+/* Decodes the next recorded effect on an order. Returns false at the end of the list. */
 static bool next_act(struct reader *r, struct order_act *out)
 {
     if (reader_left(r) == 0) {
@@ -50,6 +51,7 @@ void acts_begin(struct order_acts *a)
     a->begin = a->list.len;
 }
 
+/* Records that the current transaction applied `effect` to an order. */
 static void put_act(struct order_acts *a, int effect, struct span order)
 {
     buf_put_u32(&a->list, a->transaction);
@@ -57,6 +59,8 @@ static void put_act(struct order_acts *a, int effect, struct span order)
     buf_put_span(&a->list, order);
 }
 
+/* Records a change of an order's metadata or price, and whether it belongs to an earlier effect on
+ * that order. */
 static void put_amendment(struct order_acts *a, const struct effect *f)
 {
     struct reader r;

@@ -58,6 +58,8 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
 
 /* ---- The window ------------------------------------------------------------------------------ */
 
+/* Appends a copy of a message to the window of undelivered ones. If memory runs out, w->lost
+ * records where to read again. */
 static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
 {
     struct webhook_post *p = w->lost == 0 ? mem_alloc(sizeof *p + m->body.len) : NULL;
@@ -77,6 +79,7 @@ static void add_post(struct webhook *w, const struct change_message *m, uint32_t
     w->bytes += p->len;
 }
 
+/* Removes a message from the window of undelivered ones, and frees it. */
 static void remove_post(struct webhook *w, struct webhook_post *p)
 {
     QUEUE_REMOVE(&w->window, p, next);
@@ -86,6 +89,8 @@ static void remove_post(struct webhook *w, struct webhook_post *p)
     mem_free(p);
 }
 
+/* Queues a backlog message if the webhook subscribes to its kind. If `missed` is true, queues a
+ * notice of the gap instead. */
 static void on_message(void *arg, const struct change_message *m, bool missed)
 {
     struct webhook *w = arg;
@@ -104,6 +109,7 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     }
 }
 
+/* Resumes sending after a read of the backlog has finished. */
 static void on_read(void *arg)
 {
     struct webhook *w = arg;
@@ -117,6 +123,7 @@ static void on_read(void *arg)
 
 static const struct backlog_handlers found = { .message = on_message, .done = on_read };
 
+/* Starts reading more of the backlog if the window of undelivered messages has space. */
 static void fill_window(struct webhook *w)
 {
     if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {
@@ -134,6 +141,7 @@ static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
     return backoff_ms(failures, random);
 }
 
+/* Clears the backoff after a successful delivery. */
 static void record_success(struct webhook *w)
 {
     if (w->fails >= FAILS_MAX) {
@@ -146,6 +154,8 @@ static void record_success(struct webhook *w)
     w->pause_ms = 0;
 }
 
+/* Schedules a retry of a message with backoff, and pauses the webhook after repeated failures.
+ * `requested_ms` is the receiver's Retry-After. */
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
     uint64_t now = now_of(w), pause = retry_delay_ms(w, ++p->tries);
@@ -160,6 +170,8 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
     }
 }
 
+/* Handles the receiver's response: 2xx completes the message, 410 stops the webhook, and anything
+ * else is retried. */
 static void on_reply(void *arg, const struct http_reply *r)
 {
     struct webhook_post *p = arg;
@@ -191,6 +203,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     resume_sending(w);
 }
 
+/* Writes a message's ID, which is the same for every delivery attempt and on every node. */
 static void format_message_id(const struct webhook_post *p, char *out, size_t cap)
 {
     unsigned long long cluster = p->webhook->cluster_id, index = p->index;
@@ -237,6 +250,7 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
     return code;
 }
 
+/* Starts one delivery attempt, or records a failure if the request cannot be made. */
 static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
@@ -286,6 +300,8 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
     return next > w->pause_ms ? next : w->pause_ms;
 }
 
+/* Sends the messages that are due, reads more from the backlog and sets the timer for the next
+ * retry. */
 static void resume_sending(struct webhook *w)
 {
     if (!w->sending) {
@@ -341,6 +357,7 @@ void webhook_retry(struct webhook *w)
     resume_sending(w);
 }
 
+/* Returns the log index up to which all messages have been delivered. */
 static uint64_t delivered_index(const struct webhook *w)
 {
     return w->window.first != NULL ? w->window.first->index - 1 : backlog_cursor_index(&w->cursor);

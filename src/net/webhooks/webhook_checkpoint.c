@@ -62,6 +62,7 @@ static const char *state_name(const struct tracked_webhook *x, const struct webh
     return s->failing ? "failing" : "sending";
 }
 
+/* Appends a JSON member with a time, unless the time is 0. */
 static void field_time(struct buf *b, const char *key, uint64_t ms)
 {
     if (ms != 0) {
@@ -69,6 +70,7 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
+/* Returns the log index to save as delivered. It no longer advances once the webhook is stopped. */
 static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     return x->ended ? x->checkpoint_index : s->delivered;
@@ -92,6 +94,7 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
 
 static uint64_t progress(const struct webhook_state *s) { return s->sent + s->messages; }
 
+/* Records the checkpoint that was saved, or logs the first of a series of failures. */
 static void on_saved(struct request *r, const struct answer *a)
 {
     struct tracked_webhook *x = r->arg;
@@ -111,6 +114,7 @@ static void on_saved(struct request *r, const struct answer *a)
     }
 }
 
+/* Submits a `set` command that stores the webhook's progress in the replicated state. */
 static void save(struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_clear(&x->text);

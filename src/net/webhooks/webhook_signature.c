@@ -9,6 +9,8 @@
 
 #define SECRET_MARK "whsec_"
 
+/* Appends "v1," and the base64 HMAC-SHA256 of `text`. Returns false if the secret is malformed or
+ * signing fails. */
 static bool sign_with(const char *secret, struct span text, struct buf *out)
 {
     struct buf key = BUF_INIT;

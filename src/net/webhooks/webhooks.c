@@ -33,6 +33,7 @@ struct webhooks {
 
 static struct store *store_of(const struct webhooks *w) { return cluster_store(w->o.cluster); }
 
+/* Returns this node's applied log index. */
 static uint64_t applied_of(const struct webhooks *w)
 {
     struct cluster_status st;
@@ -42,6 +43,8 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
+/* Resumes a webhook from its saved checkpoint, unless it was stopped and no retry has been
+ * requested since. */
 static void begin(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
@@ -62,6 +65,7 @@ static void begin(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_begin(x);
 }
 
+/* Restarts or retries a webhook if an operator has requested that since the last check. */
 static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
 {
     uint64_t requested = checkpoint_read_retry(x);
@@ -78,6 +82,8 @@ static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
     }
 }
 
+/* Starts a webhook if necessary, acts on a requested retry and saves its checkpoint. Only the
+ * leader calls this. */
 static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
@@ -115,6 +121,7 @@ static void drop_delivered(struct webhooks *w)
     }
 }
 
+/* Periodically checks each webhook on the leader, and maintains the backlog on every node. */
 static void on_tick(void *arg)
 {
     struct webhooks *w = arg;
@@ -143,6 +150,7 @@ void webhooks_role(struct webhooks *w, int role)
     }
 }
 
+/* Wakes all webhooks when the backlog has new records. */
 static void on_grown(void *arg)
 {
     struct webhooks *w = arg;
@@ -250,6 +258,7 @@ static int add_webhook(struct webhooks *w, const struct config_webhook *config, 
     return 0;
 }
 
+/* Creates the timer, opens the backlog and creates the configured webhooks. */
 static int set_up(struct webhooks *w, struct error *e)
 {
     const struct config_outgoing *config = w->o.config;

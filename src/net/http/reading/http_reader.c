@@ -164,6 +164,7 @@ static const char *const reasons[S_TABLE_END] = {
     [S_DATA_LF] = "a CR is not followed by LF",
 };
 
+/* Stops the parser permanently with an HTTP error status, and returns HTTP_INVALID. */
 static enum http_step fail(struct http_reader *r, int status, const char *reason)
 {
     r->state = S_FAILED;
@@ -192,6 +193,7 @@ struct span http_request_field(const struct http_request *q, const char *name, s
     return span_make(NULL, 0);
 }
 
+/* Removes trailing spaces and tabs from all header values. */
 static void trim_values(struct http_request *q)
 {
     for (uint16_t i = 0; i < q->fields_count; i++) {
@@ -204,6 +206,7 @@ static void trim_values(struct http_request *q)
     }
 }
 
+/* Accepts HTTP/1.0 and HTTP/1.1. For anything else, fails the parser and returns false. */
 static bool check_version(struct http_reader *r, struct span version)
 {
     struct http_request *q = r->request;
@@ -277,6 +280,8 @@ static bool split_target(struct http_reader *r, struct span target)
     return true;
 }
 
+/* Validates and stores the Host header, which only HTTP/1.0 may omit. Returns false after failing
+ * the parser. */
 static bool parse_host(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -348,6 +353,8 @@ static bool is_followed_by_tab(struct span value)
     return *p == '\t';
 }
 
+/* Determines from Content-Length or Transfer-Encoding how the body ends. Returns false after
+ * failing the parser if they are invalid or ambiguous. */
 static bool parse_framing(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -376,6 +383,8 @@ static bool parse_framing(struct http_reader *r)
     return true;
 }
 
+/* Handles the Expect header, which may only be 100-continue. Returns false after failing the
+ * parser. */
 static bool parse_expect(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -388,6 +397,8 @@ static bool parse_expect(struct http_reader *r)
     return true;
 }
 
+/* Validates the request line and headers once they have all arrived, and prepares to read the
+ * body. */
 static enum http_step head_complete(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -409,6 +420,8 @@ static enum http_step head_complete(struct http_reader *r)
 
 /* ---- State transitions ----------------------------------------------------------------------- */
 
+/* Starts a header whose name is at offset `at` of the head. Trailers are not stored. Returns false
+ * if there are too many headers. */
 static bool field_begin(struct http_reader *r, uint16_t at)
 {
     struct http_request *q = r->request;
@@ -539,6 +552,8 @@ static enum http_step read_frame(struct http_reader *r, uint8_t c)
     return HTTP_MORE;
 }
 
+/* Consumes plain or chunked body bytes, and sets `used` to their number. Returns HTTP_REQUEST when
+ * the body is complete. */
 static enum http_step read_body(struct http_reader *r, const uint8_t *p, size_t len, size_t *used)
 {
     struct http_request *q = r->request;

@@ -34,6 +34,7 @@ struct collector {
     struct error *e;
 };
 
+/* Compares two argument names, treating '_' and '-' as the same character. */
 static bool same_name(struct span given, const char *name)
 {
     size_t i = 0;
@@ -46,6 +47,7 @@ static bool same_name(struct span given, const char *name)
     return i == given.len && name[i] == 0;
 }
 
+/* Returns the command's argument or the common option with this name, or NULL. */
 static const struct arg_def *find_argument(const struct command_def *command, struct span name)
 {
     for (size_t i = 0; i < command->args_count; i++) {
@@ -61,6 +63,7 @@ static const struct arg_def *find_argument(const struct command_def *command, st
     return NULL;
 }
 
+/* Reports an unknown argument name, suggesting a similar one if possible. Returns ERR_BADARG. */
 static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
@@ -80,6 +83,8 @@ static int unknown_argument(struct collector *g, struct span name)
     return ERR_BADARG;
 }
 
+/* Stores one value for the argument `def`. Fails if the argument takes a single value and already
+ * has one. */
 static int collect(struct collector *g, const struct arg_def *def, struct span text)
 {
     struct collected_value one = { def, g->text.len, text.len };
@@ -99,6 +104,7 @@ static int collect(struct collector *g, const struct arg_def *def, struct span t
     return g->text.failed || g->given.failed ? error_set(g->e, ERR_NOMEM, "out of memory") : 0;
 }
 
+/* Stores a flag that is on. A flag that is off is omitted. */
 static int collect_flag(struct collector *g, const struct arg_def *def, bool on)
 {
     return on ? collect(g, def, span_of("true")) : 0;
@@ -111,6 +117,8 @@ static bool begins_with_dashes(struct span s)
     return s.len >= 2 && s.data[0] == '-' && s.data[1] == '-';
 }
 
+/* Appends all collected values of one argument to `out`, each preceded by --NAME if it is an
+ * option. */
 static void put_values(const struct collector *g, const struct arg_def *def, struct arg_list *out)
 {
     const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
@@ -145,6 +153,8 @@ static bool needs_dashes(const struct collector *g)
     return false;
 }
 
+/* Appends the collected options and then the positional arguments to `out`, unless `rc` is an
+ * error. Frees the collector's buffers and returns `rc`. */
 static int write_args(struct collector *g, int rc, struct arg_list *out)
 {
     const struct command_def *c = g->command;
@@ -235,6 +245,8 @@ static int collect_comma_list(struct collector *g, const struct arg_def *def, st
     return rc;
 }
 
+/* Reads the JSON value of the argument `def`. For a repeating argument, each element of a list is
+ * one value. */
 static int collect_member(struct collector *g, const struct arg_def *def, struct json_scan *s)
 {
     const char *from = s->p;
@@ -269,6 +281,7 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     }
 }
 
+/* Collects the members of a JSON object as the command's arguments. */
 static int collect_object(struct collector *g, struct json_scan *s)
 {
     enum json_token token = json_next(s);
@@ -332,6 +345,7 @@ bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
     return !out->failed;
 }
 
+/* Decodes one NAME=VALUE pair of a query string, and collects it as an argument. */
 static int collect_query_pair(struct collector *g, struct span pair, struct buf *scratch)
 {
     const char *equal = memchr(pair.data, '=', pair.len);

@@ -25,6 +25,7 @@ static uint64_t now_ms(const struct http_exchange *x)
 
 /* ---- The body ------------------------------------------------------------------------------- */
 
+/* Reports that guests may not pass the argument `name`, and lists those that they may. */
 static int reject_argument(const struct guest_def *guest, struct span name, struct error *e)
 {
     struct buf names = BUF_INIT;
@@ -68,6 +69,7 @@ static int copy_member(struct shop_request *visit, struct json_scan *s, struct s
     return 0;
 }
 
+/* Reads the JSON object of a guest's request, passing each member to copy_member(). */
 static int read_members(struct shop_request *visit, struct span json, struct span *contact,
                         struct error *e)
 {
@@ -170,6 +172,7 @@ static bool parse_request(struct http_exchange *x)
 
 /* ---- The command ---------------------------------------------------------------------------- */
 
+/* Updates the guest's quotas and cookies from a command's result, and sends the response. */
 static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;

@@ -22,6 +22,7 @@ struct layout_cache {
     uint64_t uses;
 };
 
+/* Converts the encoded chart in w->in to layout JSON and compresses it, on a background thread. */
 static void build_layout(struct http_work *w)
 {
     struct chart *c = NULL;
@@ -35,6 +36,7 @@ static void build_layout(struct http_work *w)
     }
 }
 
+/* Returns the cached layout with this hash and marks it as recently used, or returns NULL. */
 static struct cached_layout *find_layout(struct http *h, uint64_t hash)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
@@ -75,6 +77,7 @@ void shop_layouts_free(struct http *h)
     mem_free(h->layouts);
 }
 
+/* Returns the cache key and ETag for the layout of an encoded seating chart. */
 static uint64_t hash_of(struct span encoded)
 {
     return hash64_seed(encoded.data, encoded.len, LAYOUT_FORMAT_VERSION);
@@ -88,6 +91,7 @@ static void send_layout(struct http_exchange *x, struct span text, bool compress
     respond_json(x, text);
 }
 
+/* Sends and caches a layout that was just built. `x` is NULL if the client has disconnected. */
 static void on_layout_built(struct http_work *w, struct http_exchange *x)
 {
     if (x != NULL && w->error.code != 0) {
@@ -101,6 +105,8 @@ static void on_layout_built(struct http_work *w, struct http_exchange *x)
     }
 }
 
+/* Serves an event's layout after the event has been read: with 304, from the cache, or by building
+ * it in the background. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http *h = x->conn->server;

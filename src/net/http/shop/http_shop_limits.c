@@ -133,6 +133,7 @@ static void count_order(struct http_exchange *x, const struct shown_order *order
                       left > 0 ? order->seats : 0, now + left, now);
 }
 
+/* Stops counting the seats of the hold `name` toward the quota of the guest's address. */
 static void release_hold(struct http_exchange *x, const char *name)
 {
     visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));

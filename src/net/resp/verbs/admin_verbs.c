@@ -40,6 +40,7 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
  * USHER.* verbs. */
 static bool is_listed(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
 
+/* Returns how many entries COMMAND lists: the registered commands and the protocol-level ones. */
 static size_t command_count(const struct registry *r)
 {
     size_t n = registry_count(r);
@@ -91,17 +92,21 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
     put_array(b, 0);
 }
 
+/* Appends the COMMAND entry of a protocol-level command. A negative arity means "at least". */
 static void put_verb(struct resp_conn *c, struct buf *b, const struct resp_verb *v)
 {
     int64_t n = (int64_t)v->argc_min;
     put_entry(c, b, v->name, v->argc_min == v->argc_max ? n : -n, true);
 }
 
+/* Appends the COMMAND entry of a registered command. */
 static void put_command(struct resp_conn *c, struct buf *b, const struct command_def *def)
 {
     put_entry(c, b, def->name, arity(def), def->read != READ_NONE);
 }
 
+/* Responds with all commands: only their names if `names` is true, and otherwise their full
+ * entries. */
 static void command_list(struct resp_conn *c, struct resp_request *req, bool names)
 {
     const struct registry *r = service_registry(c->server->o.service);
@@ -128,6 +133,8 @@ static void command_list(struct resp_conn *c, struct resp_request *req, bool nam
     resp_complete(req);
 }
 
+/* Implements COMMAND INFO, which returns the entry of each named command, or null if it is
+ * unknown. */
 static void command_info(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);
@@ -147,6 +154,7 @@ static void command_info(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
+/* Appends a command's name and documentation for COMMAND DOCS. */
 static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def *def)
 {
     struct buf usage = BUF_INIT;
@@ -164,6 +172,7 @@ static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def
     buf_free(&usage);
 }
 
+/* Implements COMMAND DOCS for the named commands, or for all if none is named. */
 static void command_docs(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);

@@ -39,11 +39,13 @@ static void job_free(struct auth_job *j)
     mem_free(j);
 }
 
+/* Returns a buffer's contents as a span whose pointer is never NULL. */
 static struct span view(const struct buf *b)
 {
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
 
+/* Responds to HELLO with the server's properties. */
 static void put_hello(struct resp_conn *c, struct resp_request *req)
 {
     struct buf *b = resp_output(req);
@@ -65,6 +67,7 @@ static void put_hello(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
+/* Applies the protocol version and client name of a HELLO request, and responds to it. */
 static void apply_hello(struct resp_conn *c, const struct login *l)
 {
     c->resp3 = l->resp3;
@@ -75,6 +78,7 @@ static void apply_hello(struct resp_conn *c, const struct login *l)
     put_hello(c, l->request);
 }
 
+/* Marks the connection as authenticated, and responds to its AUTH or HELLO. */
 static void accept_login(struct resp_conn *c, const struct login *l, const struct policy_user *user)
 {
     c->user = *user;
@@ -88,6 +92,7 @@ static void accept_login(struct resp_conn *c, const struct login *l, const struc
     }
 }
 
+/* Responds to a wrong password, and ends the connection after too many failures. */
 static void reject_login(struct resp_conn *c, struct resp_request *req)
 {
     verb_fail(req, ERR_NOAUTH, "see `users` in the profile in config.lua",
@@ -99,6 +104,7 @@ static void reject_login(struct resp_conn *c, struct resp_request *req)
 
 /* ---- Hashed passwords ------------------------------------------------------------------------ */
 
+/* Checks a password against its stored hash on a background thread. */
 static void job_run(uv_work_t *w)
 {
     struct auth_job *j = w->data;
@@ -107,6 +113,8 @@ static void job_run(uv_work_t *w)
 
 static void start_next_job(struct resp *r);
 
+/* Dequeues and frees a password check, and accepts or rejects the login if the client is still
+ * connected. */
 static void job_finish(struct auth_job *j, struct policy_user *user)
 {
     struct resp *r = j->server;
@@ -124,6 +132,7 @@ static void job_finish(struct auth_job *j, struct policy_user *user)
     job_free(j);
 }
 
+/* Completes a background password check, caches a correct password and starts the next check. */
 static void job_done(uv_work_t *w, int status)
 {
     struct auth_job *j = w->data;
@@ -156,6 +165,7 @@ static void start_next_job(struct resp *r)
     }
 }
 
+/* Queues a background password check, or responds with an error if the queue is full. */
 static void job_start(struct resp_conn *c, const struct login *l)
 {
     struct resp *r = c->server;
@@ -198,6 +208,7 @@ void auth_detach(struct resp_conn *c)
 
 /* ---- Verbs --------------------------------------------------------------------- */
 
+/* Accepts or rejects a login immediately if possible, and otherwise checks it in the background. */
 static void check_password(struct resp_conn *c, const struct login *l)
 {
     struct policy_user user;

@@ -40,6 +40,7 @@ void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes)
     buf_put_str(b, "}");
 }
 
+/* Sends the final "done" message and frees the backup. `e` is NULL on success. */
 static void end_backup(struct conn_backup *x, const struct error *e)
 {
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64] = "";
@@ -64,6 +65,8 @@ static void end_backup(struct conn_backup *x, const struct error *e)
     resp_complete(request);
 }
 
+/* Sends one chunk of the backup to the client, and ends the backup after the last one or an
+ * error. */
 static void on_chunk(void *arg, int status, const struct error *e, struct buf *bytes, bool last)
 {
     struct conn_backup *x = arg;

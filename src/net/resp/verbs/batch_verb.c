@@ -48,6 +48,8 @@ static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
     return false;
 }
 
+/* Returns true if the request is a transaction command that writes. `v` is its protocol-level
+ * command, or NULL. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req,
                      const struct resp_verb *v)
 {
@@ -78,6 +80,7 @@ void parts_run(struct resp_conn *c)
 
 /* ---- BATCH --------------------------------------------------------------------------- */
 
+/* Adds the JSON string or integer that was just scanned to the request as an argument. */
 static int add_value(struct resp_request *req, struct json_scan *s, enum json_token t,
                      struct error *e)
 {
@@ -117,6 +120,7 @@ static int parse_list(struct resp_request *req, struct span text, struct error *
     return rc;
 }
 
+/* Parses one request of a BATCH, which is a JSON array or an inline command. */
 static int parse_request(struct resp_request *req, struct span text, struct error *e)
 {
     int rc = 0;

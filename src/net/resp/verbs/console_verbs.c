@@ -23,11 +23,14 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
+/* Returns how much output is waiting to be sent to the console client. */
 static size_t stream_bytes(const struct resp_conn *c)
 {
     return resp_conn_unsent(c) + (c->running != NULL ? c->running->response.len : 0);
 }
 
+/* Sends a running statement's output to the client, and pauses the statement if the client falls
+ * behind. */
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct resp_conn *c = arg;
@@ -58,6 +61,7 @@ static void sync_seen_index(struct resp_conn *c)
     *seen = c->seen_index = newest;
 }
 
+/* Sends the final "done" message of a statement, and starts the next one. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct resp_conn *c = arg;
@@ -85,6 +89,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { .output = on_output, .done = on_done };
 
+/* Starts the task for a USHER.LINE, USHER.COMPLETE or USHER.RUN request. */
 static void start_statement(struct resp_conn *c, struct resp_request *req)
 {
     struct task *t;
@@ -135,6 +140,7 @@ void console_pump(struct resp_conn *c)
     }
 }
 
+/* Returns true if this node runs scripts. Otherwise, fails the request. */
 static bool has_scripts(struct resp_conn *c, struct resp_request *req)
 {
     if (c->server->o.scripts == NULL) {
@@ -192,6 +198,7 @@ void console_prompt(struct resp_conn *c, struct resp_request *req)
 
 /* ---- Commands with progress output ----------------------------------------------------------- */
 
+/* Sends intermediate output of a running command to the client as [kind, text]. */
 static void on_frame(struct request *r, const char *kind, struct span text)
 {
     struct resp_request *req = r->arg;
@@ -202,6 +209,7 @@ static void on_frame(struct request *r, const char *kind, struct span text)
     resp_conn_schedule_flush(req->conn);
 }
 
+/* Returns true if the client is keeping up, so that the command may produce more output. */
 static bool can_write_output(struct request *r)
 {
     const struct resp_request *req = r->arg;

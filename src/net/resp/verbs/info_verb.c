@@ -14,6 +14,7 @@
 
 typedef void (*section_fn)(struct resp_conn *c, struct buf *b);
 
+/* Appends a "name:value" line of the INFO response. */
 static void put_field(struct buf *b, const char *name, uint64_t v)
 {
     buf_printf(b, "%s:%" PRIu64 "\r\n", name, v);
@@ -27,6 +28,7 @@ static unsigned port_of(struct cluster *cluster)
     return address_split(st.address, host, sizeof host, port);
 }
 
+/* Appends the fields of INFO's server section: versions, process ID, port and uptime. */
 static void put_server(struct resp_conn *c, struct buf *b)
 {
     const struct resp *r = c->server;
@@ -45,6 +47,8 @@ static void put_server(struct resp_conn *c, struct buf *b)
     put_field(b, "uptime_in_days", up_s / (24 * 60 * 60));
 }
 
+/* Appends the fields of INFO's clients section. A client with pending requests counts as
+ * blocked. */
 static void put_clients(struct resp_conn *c, struct buf *b)
 {
     size_t waiting = 0;
@@ -123,6 +127,8 @@ static void put_keyspace(struct resp_conn *c, struct buf *b)
                n.orders_live + n.orders_ended, n.orders_ended);
 }
 
+/* Appends INFO's replication section, in which this node is a Redis master and the other reachable
+ * members are its replicas. */
 static void put_replication(struct resp_conn *c, struct buf *b)
 {
     struct cluster_status st;
@@ -166,6 +172,7 @@ static void put_stages(struct resp_conn *c, struct buf *b)
     }
 }
 
+/* Appends the role that Redis clients expect of a node that accepts writes. */
 static void put_role(struct resp_conn *c, struct buf *b)
 {
     (void)c;
@@ -197,6 +204,7 @@ static bool wants_stages(const struct resp_conn *c, const struct resp_request *r
            text_ieq(req->argv[1], span_of("stages"));
 }
 
+/* Returns true if an INFO request asks for the section `name`, or for all sections. */
 static bool is_requested(const struct resp_request *req, const char *name)
 {
     static const char *const all[] = { "default", "all", "everything" };

@@ -20,6 +20,7 @@
 
 static void exec_watched(struct resp_conn *c, struct resp_request *req);
 
+/* Forgets all events that the connection has named in WATCH. */
 static void unwatch(struct resp_conn *c)
 {
     while (c->multi.guards != NULL) {
@@ -81,6 +82,7 @@ void multi_exec(struct resp_conn *c, struct resp_request *req)
 
 /* ---- Queueing ----------------------------------------------------------------------- */
 
+/* Checks a command's arguments and the user's permission, without running it. */
 static int check_command(struct resp_conn *c, const struct resp_request *req, struct error *e)
 {
     const struct registry *r = service_registry(c->server->o.service);
@@ -94,6 +96,8 @@ static int check_command(struct resp_conn *c, const struct resp_request *req, st
     return rc;
 }
 
+/* Checks that a request may be added to the open MULTI block. `v` is its protocol-level command, or
+ * NULL. */
 static int check_queueable(struct resp_conn *c, const struct resp_request *req,
                            const struct resp_verb *v, struct error *e)
 {
@@ -198,6 +202,7 @@ static void on_watched(struct request *r, const struct answer *a)
     }
 }
 
+/* Adds an event to the connection's WATCH list. Returns false if memory runs out. */
 static bool add_guard(struct resp_conn *c, struct span event)
 {
     struct guard *g = mem_alloc(sizeof *g + event.len);
@@ -255,6 +260,7 @@ void multi_unwatch(struct resp_conn *c, struct resp_request *req)
 
 /* ---- EXEC after WATCH ---------------------------------------------------------------- */
 
+/* Returns true if no watched event has changed according to this node's store. */
 static bool guards_hold_locally(const struct resp_conn *c)
 {
     const struct guard *g = c->multi.guards;
@@ -334,6 +340,8 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     }
 }
 
+/* Submits the queued requests as one transaction that runs only if the watched events are
+ * unchanged. */
 static void exec_watched(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;

@@ -32,6 +32,7 @@ static bool can_bypass_queue(const struct subscription *s)
                                          !c->requests.first->part && c->pushed_queued == 0);
 }
 
+/* Appends a pub/sub "message" with the channel and the JSON of a change. */
 static void put_change(struct resp_conn *c, struct buf *b, const char *channel, struct span json)
 {
     put_push(b, c->resp3, 3);
@@ -40,6 +41,8 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
     put_bulk(b, json);
 }
 
+/* Sends a change to a subscriber, directly if possible and otherwise queued after the pending
+ * responses. */
 static void push(struct subscription *s, struct span json)
 {
     struct resp_conn *c = s->conn;
@@ -60,6 +63,7 @@ static void push(struct subscription *s, struct span json)
     request_append(c, req);
 }
 
+/* Pushes a committed change to a subscriber, and disconnects it if it has fallen too far behind. */
 static void on_change(void *arg, struct span event, uint64_t index, struct span json)
 {
     struct subscription *s = arg;
@@ -86,6 +90,8 @@ static size_t unsent_push_bytes(const struct resp_conn *c)
     return c->pushed_queued + c->pushed_out + c->pushed_sending;
 }
 
+/* Pushes the available updates of a resumed subscription, until none is left or too much output is
+ * unsent. */
 static void on_news(void *arg)
 {
     struct subscription *s = arg;
@@ -130,6 +136,8 @@ bool push_follows_event(const struct resp_conn *c)
     return s != NULL;
 }
 
+/* Returns the list link that points to the subscription for `channel`. The link is NULL if there is
+ * none. */
 static struct subscription **find_subscription(struct resp_conn *c, struct span channel)
 {
     struct subscription **at = &c->subs;
@@ -150,6 +158,7 @@ void push_publish(struct resp *r, const char *channel, struct span text)
     }
 }
 
+/* Unlinks and frees the subscription that the list link `at` points to. */
 static void remove_subscription(struct resp_conn *c, struct subscription **at)
 {
     struct subscription *s = *at;
@@ -205,6 +214,8 @@ static bool is_sentinel_channel(struct span channel)
            memchr(channel.data, 0, channel.len) == NULL;
 }
 
+/* Appends the confirmation of a subscribe or unsubscribe (`what`), with the number of
+ * subscriptions. */
 static void put_confirmation(struct resp_conn *c, struct resp_request *req, const char *what,
                              struct span channel)
 {
@@ -219,6 +230,7 @@ static void put_confirmation(struct resp_conn *c, struct resp_request *req, cons
     put_int(b, (int64_t)c->subs_count);
 }
 
+/* Subscribes the connection to a channel, unless it already is. Returns false on failure. */
 static bool subscribe_one(struct resp_conn *c, struct span channel)
 {
     struct span event;

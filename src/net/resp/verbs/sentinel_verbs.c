@@ -22,6 +22,7 @@ static bool endpoint_of(const char *address, struct endpoint *out)
     return address_split(address, out->host, sizeof out->host, out->port) != 0;
 }
 
+/* Returns true if this node knows a leader, is up to date and is not draining. */
 static bool can_serve(struct cluster *cluster, const struct cluster_status *st)
 {
     struct error e;
@@ -43,11 +44,13 @@ static const char *master_address(struct cluster *cluster, const struct cluster_
     return "";
 }
 
+/* Returns true if a member is reachable and its address is not `excluded`. */
 static bool is_other(const struct cluster_member *m, const char *excluded)
 {
     return (m->reachable || m->self) && strcmp(m->address, excluded) != 0;
 }
 
+/* Counts the reachable members whose address is not `excluded`. */
 static size_t count_others(const struct cluster_status *st, const char *excluded)
 {
     size_t n = 0;
@@ -57,6 +60,8 @@ static size_t count_others(const struct cluster_status *st, const char *excluded
     return n;
 }
 
+/* Appends a node's description in Sentinel's format. `others` is reported as its number of replicas
+ * and of other sentinels. */
 static void put_node(struct resp_conn *c, struct buf *b, struct span name, const char *address,
                      const char *flags, size_t others)
 {
@@ -83,6 +88,8 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
     put_text(b, "1");
 }
 
+/* Appends an array that describes all reachable members except `excluded`, each with these Sentinel
+ * flags. */
 static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_status *st,
                        const char *excluded, const char *flags)
 {
@@ -101,6 +108,8 @@ static bool is_subcommand(struct resp_request *req, const char *subcommand, size
     return req->argc == argc && text_ieq(req->argv[1], span_of(subcommand));
 }
 
+/* Responds to a SENTINEL subcommand. `address` is the node to report as the master, or empty if
+ * there is none. */
 static void run_subcommand(struct resp_conn *c, struct resp_request *req,
                            const struct cluster_status *st, const char *address)
 {
