@@ -83,6 +83,7 @@ static void copy_error(const struct error *e, char *out, size_t size)
 
 /* ---- Hooks ------------------------------------------------------------------------------- */
 
+/* Returns true if the embedding program has a listener for this hook. */
 static bool tap_wants(void *arg, const char *hook)
 {
     const struct usher_node *u = arg;
@@ -94,6 +95,7 @@ static bool tap_wants(void *arg, const char *hook)
     return false;
 }
 
+/* Passes a hook's event to each listener that the embedding program has registered for it. */
 static void tap_event(void *arg, const char *hook, struct span json)
 {
     struct usher_node *u = arg;
@@ -133,6 +135,7 @@ static void queued_call_free(struct queued_call *w)
     mem_free(w);
 }
 
+/* Passes a call's JSON result or error text to its callback, and frees the call. */
 static void complete_call(struct queued_call *w, const struct answer *a)
 {
     char line[USHER_ERROR_BYTES];
@@ -149,6 +152,7 @@ static void complete_call(struct queued_call *w, const struct answer *a)
 
 static void on_response(struct request *r, const struct answer *a) { complete_call(r->arg, a); }
 
+/* Removes all queued calls under the lock, and returns them as a list. */
 static struct queued_call *take_calls(struct usher_node *u)
 {
     lock_calls(u);
@@ -158,6 +162,7 @@ static struct queued_call *take_calls(struct usher_node *u)
     return list;
 }
 
+/* Submits the calls that other threads have queued, and stops the node if that was requested. */
 static void on_wake(uv_async_t *handle)
 {
     struct usher_node *u = handle->data;
@@ -173,6 +178,8 @@ static void on_wake(uv_async_t *handle)
     }
 }
 
+/* Creates a call with admin access from a copy of the arguments. Returns NULL if memory runs
+ * out. */
 static struct queued_call *call_new(struct usher_node *u, size_t count, const char *const *words)
 {
     struct queued_call *w = mem_zalloc(sizeof *w);
@@ -203,6 +210,8 @@ static struct queued_call *call_new(struct usher_node *u, size_t count, const ch
     return w;
 }
 
+/* Queues a call and wakes the event loop. If the node is not running, frees the call and returns
+ * -1. */
 static int submit_call(struct usher_node *u, struct queued_call *w, usher_answer callback,
                        void *arg)
 {
@@ -235,6 +244,8 @@ struct ready_wait {
     _Atomic int state; /* 0: no response yet; 1: ready; 2: not ready. */
 };
 
+/* Stores the outcome of a readiness check for the waiting thread: 1 for success and 2 for
+ * failure. */
 static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 {
     struct ready_wait *w = arg;
@@ -287,6 +298,8 @@ static void usher_free(struct usher_node *u)
     mem_free(u);
 }
 
+/* Sets the data directory to `data`, or by default to DATA/PROFILE/ADDRESS. Returns false if the
+ * path is too long. */
 static bool choose_dir(struct usher_node *u, const char *data, const char *address)
 {
     const char *all = u->config.data != NULL ? u->config.data : "data";
@@ -353,6 +366,7 @@ static void close_calls(struct usher_node *u)
     }
 }
 
+/* Frees the node after its event loop has ended, and records its error, if any. */
 static void end_node(struct usher_node *u)
 {
     struct error e = { 0 };
@@ -367,6 +381,7 @@ static void end_node(struct usher_node *u)
     unlock_calls(u);
 }
 
+/* Runs the node's event loop on its own thread until the node ends. */
 static void *run_thread(void *arg)
 {
     struct usher_node *u = arg;

@@ -40,6 +40,8 @@ static void prefault_pages(char *from, const char *to)
     }
 }
 
+/* Runs forever on a background thread, prefaulting new pages whenever the heap grows. `first_end`
+ * is the heap's initial end. */
 static void *watch_heap(void *first_end)
 {
     char *known = first_end;

@@ -75,6 +75,7 @@ static void end_loop(struct node *n)
     uv_stop(&n->loop);
 }
 
+/* Ends the event loop during shutdown, once the background jobs have finished. */
 static void jobs_ended(void *arg)
 {
     struct node *n = arg;
@@ -92,6 +93,8 @@ static void cluster_stopped(void *arg)
     env_uv_when_idle(n->env, jobs_ended, n);
 }
 
+/* Continues the shutdown after the scripts have halted, by stopping outgoing requests and the
+ * cluster. */
 static void scripts_halted(void *arg)
 {
     struct node *n = arg;
@@ -99,6 +102,7 @@ static void scripts_halted(void *arg)
     cluster_stop(n->cluster, cluster_stopped, n);
 }
 
+/* Continues the shutdown after all client connections have closed, by halting the scripts. */
 static void listener_closed(void *arg)
 {
     struct node *n = arg;
@@ -115,6 +119,7 @@ static void on_deadline(uv_timer_t *timer)
     end_loop(n);
 }
 
+/* Starts closing the listener and its remaining connections, unless that has already begun. */
 static void close_clients(struct node *n)
 {
     if (!n->closing) {
@@ -128,6 +133,8 @@ static void on_drained(void *arg) { close_clients(arg); }
 
 static void on_drain_timeout(uv_timer_t *timer) { close_clients(timer->data); }
 
+/* Counts one of the shutdown's first steps as done. After the last one, starts draining the client
+ * connections. */
 static void stop_step(struct node *n)
 {
     if (--n->stop_waits == 0) {
@@ -157,6 +164,8 @@ static bool should_transfer_leadership(struct node *n)
     return n->failed.code == 0 && s.role == ROLE_LEADER && voters > 1;
 }
 
+/* Starts an orderly shutdown: stops accepting connections, transfers leadership and stops the
+ * scripts. */
 static void begin_stop(struct node *n)
 {
     if (n->stopping) {
@@ -190,6 +199,7 @@ static const char *signal_text(int number)
     }
 }
 
+/* Reloads the scripts and the certificate on a reload signal, and stops the node on any other. */
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct node *n = handle->data;
@@ -220,6 +230,7 @@ static void on_fatal(void *arg, const struct error *e, bool stop_process)
     }
 }
 
+/* Logs a change of this node's role, the leader or the term. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     (void)arg;
@@ -238,6 +249,7 @@ static void fire_role_hook(void *arg, int role, const char *leader, uint64_t ter
     scripts_role(arg, role, leader, term);
 }
 
+/* Updates the plugins after a committed entry, and passes the entry to the scripts' hooks. */
 static void fire_committed_hook(void *arg, uint64_t index, uint64_t term, struct span entry,
                                 bool mine)
 {
@@ -245,6 +257,7 @@ static void fire_committed_hook(void *arg, uint64_t index, uint64_t term, struct
     scripts_committed(arg, index, term, entry, mine);
 }
 
+/* Updates the plugins and notifies the scripts after a snapshot has replaced the store. */
 static void fire_restored_hook(void *arg, struct store *store)
 {
     scripts_update_plugins(arg);
@@ -253,6 +266,7 @@ static void fire_restored_hook(void *arg, struct store *store)
 
 static void fire_policy_hook(void *arg, uint32_t version) { scripts_policy(arg, version); }
 
+/* Passes a membership change to the scripts' `member` hook as JSON. */
 static void fire_member_hook(void *arg, const struct cluster_member_change *m)
 {
     struct buf b = BUF_INIT;
@@ -287,6 +301,8 @@ static void raise_file_limit(void)
     }
 }
 
+/* Creates the event loop, the shutdown timers and the env. Signals are handled unless the node is
+ * embedded. */
 static int start_loop(struct node *n, struct error *e)
 {
     static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
@@ -307,6 +323,7 @@ static int start_loop(struct node *n, struct error *e)
     return env_uv_new(&n->loop, &n->env, e);
 }
 
+/* Creates the command registry, the policy VM and the script runtime. */
 static int start_lua(struct node *n, struct error *e)
 {
     const struct config *config = n->o->config;
@@ -341,6 +358,8 @@ static int start_lua(struct node *n, struct error *e)
     return code;
 }
 
+/* Creates the request service, and subscribes the node, the metrics and the scripts to its
+ * events. */
 static int start_service(struct node *n, struct error *e)
 {
     const struct service_options so = {
@@ -397,6 +416,7 @@ static void write_delivery_metrics(void *arg, struct buf *out)
     scripts_metrics(n->scripts, out);
 }
 
+/* Sets up outgoing HTTP requests, mail and webhooks. */
 static int start_outgoing(struct node *n, struct error *e)
 {
     const struct outgoing_options oo = {
@@ -415,6 +435,8 @@ static int start_outgoing(struct node *n, struct error *e)
     return code;
 }
 
+/* Converts "MAJOR.MINOR.PATCH" to one number, with three decimal digits each for the minor and
+ * patch versions. */
 static uint32_t version_number(const char *text)
 {
     unsigned major = 0, minor = 0, patch = 0;
@@ -422,6 +444,7 @@ static uint32_t version_number(const char *text)
     return major * 1000000 + minor * 1000 + patch;
 }
 
+/* Adds the state of the machine, the service and the scripts to this node's status report. */
 static void fill_vitals(void *arg, struct cluster_vitals *v)
 {
     const struct node *n = arg;
@@ -444,6 +467,8 @@ static void on_policy_busy(void *arg)
     }
 }
 
+/* Starts the Raft node, and connects the service, the scripts, the listener and the webhooks to
+ * it. */
 static int start_cluster(struct node *n, struct error *e)
 {
     const struct config *config = n->o->config;
@@ -491,6 +516,7 @@ static void close_handle(uv_handle_t *handle, void *arg)
     }
 }
 
+/* Records that the listener has closed. */
 static void note_closed(void *arg)
 {
     struct node *n = arg;
@@ -499,6 +525,7 @@ static void note_closed(void *arg)
 
 static void ignore_close(void *arg) { (void)arg; }
 
+/* A uv_walk() callback that closes the handles that belong to the node `arg`. */
 static void close_node_handle(uv_handle_t *handle, void *arg)
 {
     if (handle->data == arg) {

@@ -62,6 +62,7 @@ static unsigned earlier_nodes_on_host(const struct config *config, const char *a
     return count;
 }
 
+/* Formats HOST:PORT, with brackets around an IPv6 address. */
 static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsigned port)
 {
     bool v6 = strchr(host, ':') != NULL;
@@ -192,6 +193,7 @@ int profile_tls(const struct config *config, struct env *env, struct tls **out, 
     return config->tls.on ? load_tls(config, env, out, e) : 0;
 }
 
+/* Checks that the profile's policy loads, using a temporary VM. */
 static int check_policy(const struct config *config, struct error *e)
 {
     struct policy_options o = { .seed = { 1, 2 }, .lua_dir = config->lua };
@@ -215,6 +217,7 @@ static int check_policy(const struct config *config, struct error *e)
     return code;
 }
 
+/* Checks that the profile's `lua` setting names a directory. */
 static int check_folder(const struct config *config, struct error *e)
 {
     struct stat s;
