@@ -76,6 +76,7 @@ static struct env_timer *timer_new(struct env *env, void (*cb)(void *arg), void 
     return t;
 }
 
+/* Calls a timer's callback, or restarts the timer if libuv fired it early. */
 static void timer_fired(uv_timer_t *uv)
 {
     struct env_timer *t = uv->data;
@@ -109,6 +110,7 @@ static void timer_free(struct env_timer *t)
 
 /* ---- The end of an event loop iteration ---- */
 
+/* Schedules `d` to run at the end of this event loop iteration, unless it is already scheduled. */
 static void defer(struct env *env, struct env_defer *d)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -123,6 +125,7 @@ static void defer(struct env *env, struct env_defer *d)
     QUEUE_PUSH(&u->deferred[d->late], d, next);
 }
 
+/* Cancels a deferred call if it is still scheduled. */
 static void undefer(struct env *env, struct env_defer *d)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -164,6 +167,7 @@ static void run_queued_work(struct env_uv *u)
     env_uv_notify_if_idle(u);
 }
 
+/* Runs the queued work just before the event loop polls for I/O. */
 static void on_prepare(uv_prepare_t *h)
 {
     run_queued_work(h->data);
@@ -171,6 +175,7 @@ static void on_prepare(uv_prepare_t *h)
     env_uv_awake_before_sleep(h->data);
 }
 
+/* Runs the queued work right after the event loop has delivered I/O events. */
 static void on_check(uv_check_t *h)
 {
     (void)stage_enter(STAGE_READ); /* Leave the POLL stage if the loop was polling. */

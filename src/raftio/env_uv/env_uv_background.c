@@ -60,6 +60,7 @@ static void start_measuring(struct env_uv_background *b)
     b->load_permille = BUSY_PERMILLE;
 }
 
+/* Runs a background job on its own thread, at a low priority. */
 static void *run_background_thread(void *arg)
 {
     struct env_job *job = arg;

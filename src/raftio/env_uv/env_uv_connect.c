@@ -40,6 +40,7 @@ static void connect_timer_closed(uv_handle_t *h)
     connect_release(c);
 }
 
+/* Frees a connection request once its name lookup has finished and its timer has closed. */
 static void connect_release(struct connecting *c)
 {
     if (c->resolving || c->timer.data != NULL) {
@@ -65,6 +66,7 @@ static void connect_report(struct connecting *c, int status, struct env_stream *
 
 static void connect_next(struct connecting *c);
 
+/* Records why connecting to one address failed, and closes that socket. `rc` is a libuv error. */
 static void attempt_failed(struct connecting *c, int rc)
 {
     log_debug("connect to %s: %s", c->address, uv_strerror(rc));
@@ -76,6 +78,8 @@ static void attempt_failed(struct connecting *c, int rc)
     }
 }
 
+/* Reports the connection if a non-blocking connect() has succeeded, and otherwise tries the next
+ * address. */
 static void attempt_done(uv_poll_t *h, int status, int events)
 {
     struct env_stream *s = h->data;
@@ -153,6 +157,7 @@ static void connect_next(struct connecting *c)
 
 static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res);
 
+/* Starts resolving the host name. Returns 0 or a libuv error. */
 static int start_lookup(struct connecting *c, const char *host)
 {
     struct addrinfo hints = { .ai_family = AF_UNSPEC,

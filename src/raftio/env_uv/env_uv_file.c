@@ -55,6 +55,7 @@ int env_uv_sys_error(struct error *e, const char *what, const char *path, int er
     return error_set(e, code, "cannot %s %s: %s", what, path, strerror_r(err, text, sizeof text));
 }
 
+/* Calls open(), and repeats the call if a signal interrupts it. */
 static int open_retry(const char *path, int flags)
 {
     int fd;

@@ -48,6 +48,7 @@ void env_uv_job_finish(struct env_uv *u, struct env_job *job)
 
 /* ---- libuv's thread pool ---- */
 
+/* Runs a job on a thread of libuv's pool. */
 static void pool_run(uv_work_t *work)
 {
     struct env_job *job = work->data;
@@ -58,12 +59,14 @@ static void pool_run(uv_work_t *work)
     }
 }
 
+/* Completes a job on the event loop after libuv's pool has run it. */
 static void pool_done(uv_work_t *work, int status)
 {
     ASSERT(status == 0); /* Jobs are never canceled. */
     env_uv_job_finish(((struct pool_work *)(void *)work)->u, work->data);
 }
 
+/* Queues a job in libuv's thread pool. */
 static void pool_start(struct env_uv *u, struct env_job *job)
 {
     struct pool_work *work = (struct pool_work *)(void *)job->impl;
@@ -75,6 +78,8 @@ static void pool_start(struct env_uv *u, struct env_job *job)
 
 /* ---- The dedicated thread for urgent jobs ---- */
 
+/* Runs the thread that is reserved for urgent jobs. It waits on an eventfd, runs one job and wakes
+ * the event loop. */
 static void *run_urgent_thread(void *arg)
 {
     struct env_uv *u = arg;
@@ -96,6 +101,7 @@ static void *run_urgent_thread(void *arg)
     }
 }
 
+/* Wakes the thread for urgent jobs through its eventfd. */
 static void wake_thread(struct env_uv *u)
 {
     uint64_t one = 1;
@@ -106,6 +112,7 @@ static void wake_thread(struct env_uv *u)
     ASSERT(put == (ssize_t)sizeof one);
 }
 
+/* Completes, on the event loop, the job that the thread for urgent jobs has finished. */
 static void on_async(uv_async_t *h)
 {
     struct env_uv *u = h->data;

@@ -197,6 +197,7 @@ static void schedule_send(struct env_stream *s)
     }
 }
 
+/* Removes a stream from the queue of streams that have output to send. */
 static void remove_dirty(struct env_stream *s)
 {
     if (s->is_dirty) {
@@ -376,6 +377,7 @@ int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error 
     return 0;
 }
 
+/* Schedules a read or a send when the socket becomes readable or writable. */
 static void on_ready(uv_poll_t *h, int status, int events)
 {
     struct env_stream *s = h->data;

@@ -43,6 +43,7 @@ struct async_write {
 _Static_assert(sizeof(struct async_write) <= sizeof((struct env_job *)0)->impl,
                "env_job.impl holds an async_write");
 
+/* Returns true if a write's offset, length and buffer are aligned as O_DIRECT requires. */
 static bool is_aligned(const struct env_write *w)
 {
     return ((w->at | w->len | (uintptr_t)w->data) & (ENV_BLOCK_BYTES - 1)) == 0;
@@ -78,6 +79,7 @@ static void finish_write(struct env_uv *u, struct env_job *job, long res)
     env_uv_job_finish(u, job);
 }
 
+/* Completes the asynchronous writes that the kernel has signaled through the eventfd. */
 static void on_writes_completed(uv_poll_t *poll, int status, int events)
 {
     struct env_uv *u = poll->data;
@@ -106,6 +108,7 @@ static void on_writes_completed(uv_poll_t *poll, int status, int events)
     }
 }
 
+/* Creates and polls the eventfd that signals completed writes. Returns false on failure. */
 static bool open_poll(struct env_uv *u)
 {
     u->writes_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -140,6 +143,7 @@ static bool ensure_aio_context(struct env_uv *u)
     return u->writes_state == WRITES_READY;
 }
 
+/* Returns true if this write can use asynchronous direct I/O now instead of a worker thread. */
 static bool can_submit(struct env_uv *u, const struct env_write *w)
 {
     return w->file->direct_fd >= 0 && is_aligned(w) && u->writes_pending < WRITES_MAX &&

@@ -48,6 +48,7 @@ void socket_ring_free(struct socket_ring *r)
     }
 }
 
+/* Sets up io_uring on first use, and returns true if it is available. */
 static bool open_ring(struct socket_ring *r)
 {
     if (r->state == RING_UNTRIED) {
@@ -60,6 +61,7 @@ static bool open_ring(struct socket_ring *r)
     return r->state == RING_OPEN;
 }
 
+/* Waits for one io_uring completion, and stores its result in the socket call. */
 static void reap_completion(struct socket_ring *r)
 {
     struct io_uring_cqe *done;

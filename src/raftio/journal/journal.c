@@ -82,6 +82,7 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
     j->samples[j->samples_count++] = (struct size_sample){ index, before };
 }
 
+/* Drops the samples of log entries at `index` and later. */
 static void truncate_samples(struct journal *j, uint64_t index)
 {
     while (j->samples_count > 0 && j->samples[j->samples_count - 1].index >= index) {
@@ -136,6 +137,7 @@ void journal_fail_queued(struct journal *j, int status)
 
 /* ---- The write job ---- */
 
+/* Adds the records of one operation to the log writer. Votes are written separately. */
 static int write_op(struct journal *j, const struct op *op, struct error *e)
 {
     struct log_writer *w = &j->log;
@@ -172,6 +174,7 @@ static int write_ops(struct journal *j, struct error *e)
     return rc;
 }
 
+/* Writes and syncs the current batch of operations on a worker thread. */
 static void write_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -234,6 +237,7 @@ static void write_done(struct env_job *job)
 
 static void run_nothing(struct env_job *job) { (void)job; }
 
+/* Completes a batch that was written as a single direct write. */
 static void direct_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -316,6 +320,8 @@ static struct env_job direct_job(struct journal *j)
     };
 }
 
+/* Starts writing the current batch: as a single direct write if `direct` is true, and otherwise on
+ * a worker thread. */
 static void start_write(struct journal *j, bool direct)
 {
     j->write.running = true;
@@ -351,6 +357,8 @@ void journal_pump(struct journal *j)
 
 /* ---- Public functions ---- */
 
+/* Queues a new operation with space for `entries` log entries, and returns it for the caller to
+ * fill in. */
 static struct op *add_op(struct journal *j, enum op_kind kind, size_t entries, journal_cb cb,
                          void *arg)
 {
@@ -454,6 +462,8 @@ int journal_set_identity(struct journal *j, const struct journal_identity *id, s
 
 /* ---- Starting and closing ---- */
 
+/* Starts writing the queued operations at the end of the event loop iteration, and continues a
+ * pending close. */
 static void on_deferred_pump(void *arg)
 {
     struct journal *j = arg;
@@ -498,6 +508,7 @@ void journal_destroy(struct journal *j)
     mem_free(j);
 }
 
+/* Returns true if the journal has no queued operation, running job or open snapshot. */
 static bool is_idle(const struct journal *j)
 {
     return j->waiting.first == NULL && !j->write.running && !j->spare.running &&
@@ -529,6 +540,7 @@ void journal_continue_close(struct journal *j)
     cb(arg);
 }
 
+/* Stops the periodic tick of a closing journal, and continues writing and closing. */
 static void close_later(void *arg)
 {
     struct journal *j = arg;

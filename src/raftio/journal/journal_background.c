@@ -27,6 +27,7 @@
 
 /* ---- Removing old segments ---- */
 
+/* Deletes a range of old log segments and syncs the directory, on a worker thread. */
 static void removal_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -47,6 +48,7 @@ static void removal_run(struct env_job *job)
     j->removal.status = ops->sync_dir(j->env, j->dir, &j->removal.error);
 }
 
+/* Handles the result of deleting old segments, and starts the next deletion if one is due. */
 static void removal_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -89,6 +91,7 @@ void journal_remove_old_segments(struct journal *j)
 
 /* ---- The next segment ---- */
 
+/* Creates the next log segment on a worker thread. */
 static void spare_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -109,6 +112,8 @@ static void postpone_spare(struct journal *j)
     j->low_space = j->low_space || status == ERR_NOSPACE;
 }
 
+/* Gives the new segment to the log writer. A temporary error is retried later, and any other is
+ * fatal. */
 static void spare_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -157,6 +162,8 @@ void journal_request_spare(struct journal *j, uint64_t bytes)
 
 /* ---- The tick ---- */
 
+/* Measures the free disk space and, if requested, writes the durable mark. It runs on a worker
+ * thread. */
 static void tick_run(struct env_job *job)
 {
     struct journal *j = job->arg;

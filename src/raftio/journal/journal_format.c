@@ -15,6 +15,7 @@ static const char snapshot_magic[8] = "USHRSNP";
 static const char trailer_magic[8] = "USHREND";
 static const char slot_magic[2][8] = { [SLOT_VOTE] = "USHRVOT", [SLOT_MARK] = "USHRMRK" };
 
+/* Stores a 32-bit integer in little-endian order. */
 static void put32(uint8_t *p, uint32_t v)
 {
     for (int i = 0; i < 4; i++) {
@@ -22,6 +23,7 @@ static void put32(uint8_t *p, uint32_t v)
     }
 }
 
+/* Stores a 64-bit integer in little-endian order. */
 static void put64(uint8_t *p, uint64_t v)
 {
     for (int i = 0; i < 8; i++) {
@@ -29,11 +31,13 @@ static void put64(uint8_t *p, uint64_t v)
     }
 }
 
+/* Loads a little-endian 32-bit integer. */
 static uint32_t get32(const uint8_t *p)
 {
     return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
+/* Loads a little-endian 64-bit integer. */
 static uint64_t get64(const uint8_t *p)
 {
     return (uint64_t)get32(p) | (uint64_t)get32(p + 4) << 32;
@@ -47,6 +51,7 @@ bool bytes_are_zero(const uint8_t *p, size_t len)
 
 /* ---- Frames: magic, version, content and an 8-byte checksum ---- */
 
+/* Zeroes a header or slot of `len` bytes, and writes its magic number and format version. */
 static void frame_begin(uint8_t *out, size_t len, const char magic[8])
 {
     memset(out, 0, len);
@@ -56,6 +61,8 @@ static void frame_begin(uint8_t *out, size_t len, const char magic[8])
 
 static void frame_end(uint8_t *out, size_t len) { put64(out + len - 8, hash64(out, len - 8)); }
 
+/* Checks the magic number, version and checksum of a header or slot of `len` bytes, of which `have`
+ * were read. */
 static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
                                       const char magic[8])
 {
@@ -231,11 +238,13 @@ bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t
     return get64(header + 32) == hash64(meta, len);
 }
 
+/* Returns the checksum seed that ties a block to its snapshot and its position in it. */
 static uint64_t block_seed(const struct snapshot_header *h, uint64_t number)
 {
     return hash_mix(hash_mix(h->index, h->term), number);
 }
 
+/* Returns the checksum of block `number` of a snapshot. */
 static uint64_t block_sum(const struct snapshot_header *h, uint64_t number, const void *data,
                           size_t len)
 {

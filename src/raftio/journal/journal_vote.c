@@ -51,6 +51,8 @@ void journal_hint_disk(struct error *e)
 
 static const char *const vote_names[2] = { "vote-0", "vote-1" };
 
+/* Opens the file `name` in the data directory. A missing file counts as corruption, unless it is to
+ * be created. */
 static int open_named(struct env *env, const char *dir, const char *name, int flags,
                       struct env_file **out, struct error *e)
 {
@@ -66,6 +68,7 @@ static int open_named(struct env *env, const char *dir, const char *name, int fl
     return rc;
 }
 
+/* Opens the two vote files and the file of the durable mark. */
 static int open_slot_files(struct slots *s, const char *dir, int flags, struct error *e)
 {
     int rc = 0;
@@ -75,6 +78,7 @@ static int open_slot_files(struct slots *s, const char *dir, int flags, struct e
     return rc != 0 ? rc : open_named(s->env, dir, "mark", flags, &s->mark, e);
 }
 
+/* Writes a vote or mark record at offset `at` of a file, and syncs it. */
 static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot_kind kind,
                       const struct file_slot *slot, struct error *e)
 {
@@ -197,6 +201,7 @@ static int repair_vote(struct slots *s, const char *dir, struct error *e)
     return write_slot(s, s->vote[other], 0, SLOT_VOTE, &s->current_vote, e);
 }
 
+/* Loads the durable mark from the newer valid one of its two copies. Fails if both are damaged. */
 static int read_mark(struct slots *s, const char *dir, struct error *e)
 {
     bool found = false;

@@ -104,6 +104,7 @@ int journal_inspect_snapshot(struct journal_inspection *in, const struct inspect
     return snapshot_open(in->env, in->j->dir, s->index, s->term, out, meta, &bytes, e);
 }
 
+/* Loads the log segments into the inspection, and records any damage there. */
 static int read_log(struct opening *o, struct journal_inspection *in)
 {
     bool restart = false;
@@ -126,6 +127,8 @@ static int read_log(struct opening *o, struct journal_inspection *in)
     return note_damage(in, rc, o->e);
 }
 
+/* Locks a data directory and checks its identity, votes, log and snapshots, without changing
+ * them. */
 static int inspect_files(struct opening *o, struct journal_inspection *in)
 {
     struct journal *j = o->j;

@@ -199,6 +199,7 @@ static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, ui
     return rc;
 }
 
+/* Overwrites the bytes of a file from offset `from` up to `to` with zeros. */
 static int zero_range(struct env *env, struct env_file *f, uint64_t from, uint64_t to,
                       struct error *e)
 {
