@@ -68,9 +68,10 @@ local OBJECT_SECTIONS = {
     { "Plugins", "PluginSpec PluginNeeds PluginSetting" },
     { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },
-    { "Transactions", "Tx OrderFilter TakeOptions BestOptions BestFailure JudgeOptions NearOptions PolicyRecord" },
+    { "Transactions", "Tx OrderFilter TakeOptions ConfirmOptions RefundOptions JobOptions BestOptions BestFailure "
+        .. "JudgeOptions NearOptions PolicyRecord" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
-    { "Orders", "Order Place Ticket OrderLine Refund" },
+    { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
     { "Other types", "SeatLike Score Date" },
 }
 

@@ -20,7 +20,10 @@ describe("the Lua API reference", function()
         end
         local function offered(pattern, prefix)
             local out, pipe = {}, assert(io.popen("cat $(find src/policy -name '*.c')"))
-            for name in pipe:read("a"):gmatch(pattern) do out[name] = true end
+            for name in pipe:read("a"):gmatch(pattern) do
+                -- The methods behind the commands that manage jobs and plugins are not published.
+                if not (name:find "^job" or name:find "^plugin_") then out[name] = true end
+            end
             pipe:close()
             assert.truthy(next(out), prefix)
             return out

@@ -61,10 +61,10 @@ static bool is_partly_paid(struct policy *p)
  * is recorded without hooks, because the money is owed in any case. */
 static void refund_payments(struct policy *p)
 {
-    bool hooks = p->active.hooks;
+    unsigned hooks = p->active.hooks;
     for (int attempt = 0; attempt < 2 && is_partly_paid(p); attempt++) {
         engine_run_hook(p, refund_entry, HOOK_REFUND, 0);
-        p->active.hooks = false;
+        p->active.hooks = 0;
     }
     p->active.hooks = hooks;
 }

@@ -164,7 +164,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
 static void combine_flags(struct policy *p)
 {
     const struct loaded_plugins *plugins = &p->plugins;
-    p->active.hooks = false;
+    p->active.hooks = 0;
     for (size_t i = 0; i < p->active.sets_count; i++) {
         struct ruleset *set = &p->active.sets[i];
         set->seat_rules = set->own_rules.seat || plugins->rules.seat;
@@ -172,8 +172,9 @@ static void combine_flags(struct policy *p)
             set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];
         }
         for (int h = 0; h < HOOK_TICK; h++) {
-            p->active.hooks =
-                p->active.hooks || set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0;
+            if (set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0) {
+                p->active.hooks |= 1U << h;
+            }
         }
     }
 }

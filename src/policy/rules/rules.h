@@ -115,6 +115,12 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
 /* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
  * and pushes nothing if there is none. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
+/* Returns whether the policy or a plugin has this order hook. Bookings use it to skip the work of
+ * preparing a hook's arguments. */
+static inline bool hooks_exist(const struct policy *p, enum hook hook)
+{
+    return (p->active.hooks >> hook & 1) != 0;
+}
 /* Frees the uses of codes that an order no longer needs after it has lost places, if the policy
  * counts them (lua/engine/code_uses.lua). The order's hook does this too, so call it only before a
  * hook whose failure would undo the hook's effects but not the change. [-0, +0] */

@@ -71,7 +71,7 @@ struct ruleset {
 struct loaded_policy {
     uint32_t version;
     char *name;
-    bool hooks;   /* Some ruleset or plugin has an order hook. */
+    unsigned hooks; /* Bit h is set if some ruleset or plugin has the order hook h. */
     int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
     bool any_command;     /* The bundle defines at least one command. */
     struct ruleset *sets; /* The first is the default ruleset. */

@@ -297,7 +297,7 @@ static void make_order(lua_State *L, struct seat_request *t)
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
     bool booked = t->f.until_ms == 0;
-    if (vm_of(L)->active.hooks) {
+    if (hooks_exist(vm_of(L), hook)) {
         if (booked) {
             money_begin_booking(L, t->f.id, &t->payment);
         }
@@ -309,7 +309,8 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         return; /* If the hook has confirmed the hold, that confirmation did the rest. */
     }
     money_pay_booking(L, t->f.id, &t->payment);
-    const struct order *o = vm_of(L)->active.hooks ? store_order(vm_store(L), t->f.id) : NULL;
+    const struct order *o =
+        hooks_exist(vm_of(L), HOOK_BOOKED) ? store_order(vm_store(L), t->f.id) : NULL;
     if (o != NULL && o->status == ORDER_BOOKED) {
         object_push_order(L, t->f.id);
         hooks_run(L, HOOK_BOOKED, lua_gettop(L), NULL, 0);
