@@ -76,6 +76,8 @@ void stages_measure(uint64_t ms, struct stage_report *out)
     stages_measured = false;
 }
 
+/* Resets the profiler and starts measuring. `slept_ns` is the event loop's total idle time so
+ * far. */
 static void begin_measurement(struct stage_clock *c, uint64_t slept_ns)
 {
     *c = (struct stage_clock){ .until_ns = c->until_ns,

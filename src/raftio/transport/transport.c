@@ -114,6 +114,8 @@ static void describe_peer(const struct peer_conn *c, char *out, size_t cap)
     }
 }
 
+/* Logs why a peer connection ended, with rate limiting. `from_peer` is true if the peer rejected
+ * this node. */
 static void log_reason(struct transport *t, enum log_level level, const struct peer_conn *c,
                        bool from_peer, const struct error *why)
 {
@@ -190,6 +192,7 @@ static void finish_closing(struct transport *t)
     }
 }
 
+/* Frees a removed link once it has no connection, connection attempt or running callback. */
 static void link_free_if_unused(struct link *l)
 {
     struct transport *t = l->t;
@@ -249,6 +252,8 @@ static void link_down(struct link *l, const struct transport_peer *peer, const s
 
 static const struct conn_hooks hooks;
 
+/* Starts the handshake on a link's new TCP connection, or schedules a retry if connecting
+ * failed. */
 static void on_connected(void *arg, int status, struct env_stream *stream)
 {
     struct link *l = arg;
@@ -283,6 +288,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     conn_start(c);
 }
 
+/* Starts connecting to a link's address. */
 static void link_dial(void *arg)
 {
     struct link *l = arg;
@@ -317,6 +323,7 @@ static void on_up(void *arg, struct peer_conn *c)
     log_debug("%s is connected", c->peer.address);
 }
 
+/* Passes a received frame to the transport's owner, unless the transport is closing. */
 static void on_frame(void *arg, struct peer_conn *c, enum transport_channel ch, const uint8_t *data,
                      size_t len)
 {
@@ -326,6 +333,8 @@ static void on_frame(void *arg, struct peer_conn *c, enum transport_channel ch, 
     }
 }
 
+/* Logs why a connection failed. For an outgoing link, also adjusts the retry delay and reports the
+ * link as down. */
 static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool from_peer,
                     const struct error *why)
 {
@@ -353,6 +362,7 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
     }
 }
 
+/* Forgets a connection that is about to be freed, and schedules a reconnect for its link. */
 static void on_gone(void *arg, struct peer_conn *c)
 {
     struct transport *t = arg;
@@ -369,6 +379,7 @@ static void on_gone(void *arg, struct peer_conn *c)
 
 static const struct conn_hooks hooks = { admit_peer, on_up, on_frame, on_down, on_gone };
 
+/* Runs the periodic checks of all connections. During shutdown, frees the transport instead. */
 static void on_tick(void *arg)
 {
     struct transport *t = arg;
@@ -427,6 +438,7 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
+/* Stops reconnecting a link and closes its connection. The link is freed once it is unused. */
 static void link_remove(struct link *l)
 {
     l->removed = true;

@@ -378,6 +378,8 @@ static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
 
 /* ---- Stream callbacks and timeouts ---- */
 
+/* Passes received bytes to the handshake or to the frame parser, according to the connection's
+ * state. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct peer_conn *c = arg;
@@ -393,6 +395,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     stage_leave(before);
 }
 
+/* Frees a connection after its stream has closed, and reports the loss if it was unexpected. */
 static void on_closed(void *arg, int status)
 {
     struct peer_conn *c = arg;

@@ -20,6 +20,7 @@ struct frame_cipher {
     uint64_t count; /* Number of frames processed so far. */
 };
 
+/* Returns an HMAC-SHA256 context with this key, or NULL on failure. */
 static EVP_MAC_CTX *hmac_new(const uint8_t *key, size_t len)
 {
     EVP_MAC *hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);

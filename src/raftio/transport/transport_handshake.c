@@ -15,6 +15,7 @@
 
 enum message_type { MESSAGE_HELLO = 1, MESSAGE_ANSWER, MESSAGE_PROOF, MESSAGE_REJECT };
 
+/* Appends the header of a handshake message whose body has `len` bytes. */
 static void put_head(struct buf *b, enum message_type type, size_t len)
 {
     buf_put_u8(b, PROTOCOL_VERSION);
@@ -63,6 +64,8 @@ static size_t put_identity(struct peer_conn *c, uint8_t *out)
     return len;
 }
 
+/* Decodes the identity that a peer sent in the handshake. Returns ERR_CORRUPT if it is
+ * malformed. */
 static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *peer)
 {
     struct reader r;
@@ -292,6 +295,7 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     }
 }
 
+/* Ends the connection with the reason that the peer gave for rejecting the handshake. */
 static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (len < 1) {
@@ -308,6 +312,8 @@ static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
     conn_end(c, fault, true, &e);
 }
 
+/* Dispatches a handshake message, or fails the connection if its state does not allow that
+ * message. */
 static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *body, size_t len)
 {
     bool expected = (type == MESSAGE_HELLO && c->state == CONN_GREETING) ||

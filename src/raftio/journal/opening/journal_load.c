@@ -220,6 +220,7 @@ static int zero_range(struct env *env, struct env_file *f, uint64_t from, uint64
     return rc;
 }
 
+/* Opens the log segment with this number for reading and writing, and gets its size. */
 static int open_segment(struct opening *o, uint64_t number, struct env_file **out, uint64_t *size)
 {
     struct journal *j = o->j;

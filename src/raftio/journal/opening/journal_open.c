@@ -29,6 +29,7 @@
 
 /* ---- Listing and locking the directory ---- */
 
+/* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
 static bool parse_segment_name(const char *name, uint64_t *number)
 {
     int end = 0;
@@ -51,6 +52,7 @@ static void add_segment_number(struct opening *o, uint64_t number)
     o->numbers[o->count++] = number;
 }
 
+/* Remembers an unfinished temporary file that was found in the data directory. */
 static void add_part_file(struct opening *o, const char *name)
 {
     char(*grown)[JOURNAL_NAME_BYTES] =
@@ -262,6 +264,7 @@ static int restart_log(struct opening *o)
     return rc;
 }
 
+/* Locks the data directory, creates or loads its files, and starts the journal. */
 static int open_files(struct opening *o)
 {
     struct journal *j = o->j;
@@ -300,6 +303,8 @@ static int open_files(struct opening *o)
     return rc != 0 ? rc : journal_start(j, o->e);
 }
 
+/* Hands the loaded identity, vote and entries to the caller, and initializes the journal's state
+ * from them. */
 static void fill_recovery(struct opening *o)
 {
     struct journal *j = o->j;

@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
+/* Makes space for one more replayed entry. Returns false if memory runs out. */
 static bool grow_entries(struct replay *r)
 {
     if (r->entries_count < r->entries_cap) {

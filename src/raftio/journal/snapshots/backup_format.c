@@ -53,6 +53,7 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     }
 }
 
+/* Decodes a backup's header. Returns FORMAT_FOREIGN if the bytes are not a backup at all. */
 static enum format_status decode_header(const uint8_t *p, size_t len, struct backup_head *out)
 {
     struct reader r;
@@ -83,6 +84,7 @@ static enum format_status decode_header(const uint8_t *p, size_t len, struct bac
     return out->index == 0 || out->term == 0 ? FORMAT_BAD : FORMAT_OK;
 }
 
+/* Returns the snapshot header whose index and term seed the checksums of a backup's blocks. */
 static struct snapshot_header snapshot_header_for(const struct backup_head *h)
 {
     return (struct snapshot_header){ .index = h->index, .term = h->term };
@@ -147,6 +149,7 @@ static int fail_damaged(const struct backup_reader *r, uint64_t at, const char *
     return ERR_CORRUPT;
 }
 
+/* Reads `len` bytes at offset `at`. A short read means that the backup is truncated. */
 static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t len, struct error *e)
 {
     size_t got = 0;
@@ -154,6 +157,8 @@ static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t le
     return rc == 0 && got != len ? fail_damaged(r, at + got, "the file is truncated", e) : rc;
 }
 
+/* Validates both ends of a backup file of `size` bytes, and positions the reader at the first
+ * block. */
 static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struct backup_head *head,
                                    struct error *e)
 {
@@ -229,6 +234,7 @@ int backup_open(struct env *env, const char *path, struct backup_reader **out,
     return 0;
 }
 
+/* Reads the next block into r->block, and verifies its checksum. */
 static int next_block(struct backup_reader *r, struct error *e)
 {
     uint8_t head[SNAPSHOT_BLOCK_HEADER];

@@ -16,6 +16,7 @@ struct import {
     struct buf out;
 };
 
+/* Appends the buffered bytes to the file, and empties the buffer. */
 static int write_out(struct import *m, struct error *e)
 {
     int rc = m->out.failed ? error_set(e, ERR_NOMEM, "out of memory")
@@ -25,6 +26,7 @@ static int write_out(struct import *m, struct error *e)
     return rc;
 }
 
+/* Writes snapshot data to the file as blocks with checksums. */
 static int put_blocks(struct import *m, const uint8_t *data, size_t len, struct error *e)
 {
     int rc = 0;
@@ -42,6 +44,8 @@ static int put_blocks(struct import *m, const uint8_t *data, size_t len, struct 
     return rc;
 }
 
+/* Writes and syncs a whole snapshot file. It calls `next` for the data until that returns no
+ * bytes. */
 static int write_all(struct import *m, struct span meta, journal_import_next next, void *arg,
                      struct error *e)
 {

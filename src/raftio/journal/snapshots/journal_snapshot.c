@@ -64,6 +64,7 @@ static int write_at_end(struct journal_snapshot_writer *w, const void *data, siz
     return rc;
 }
 
+/* Appends the buffered bytes to the snapshot file, and empties the buffer. */
 static int write_out(struct journal_snapshot_writer *w, struct error *e)
 {
     int rc = w->out.failed ? error_set(e, ERR_NOMEM, "out of memory while writing a snapshot")
@@ -72,6 +73,7 @@ static int write_out(struct journal_snapshot_writer *w, struct error *e)
     return rc;
 }
 
+/* Creates the temporary snapshot file, and writes its header. */
 static int begin_file(struct journal_snapshot_writer *w, struct error *e)
 {
     int rc = w->j->env->ops->file_open(w->j->env, w->part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE,
@@ -84,6 +86,7 @@ static int begin_file(struct journal_snapshot_writer *w, struct error *e)
     return write_out(w, e);
 }
 
+/* Writes one chunk of snapshot data as blocks with checksums. */
 static int put_chunk(struct journal_snapshot_writer *w, const struct buf *data, struct error *e)
 {
     int rc = 0;
@@ -107,6 +110,7 @@ struct found_snapshots {
     size_t n;
 };
 
+/* Records the index and term of a directory entry that is a snapshot file. */
 static void find_snapshot(void *arg, const char *name)
 {
     struct found_snapshots *f = arg;
@@ -140,6 +144,8 @@ static void remove_old_snapshots(struct journal *j)
     }
 }
 
+/* Writes the trailer, makes the snapshot durable under its final name, and deletes old
+ * snapshots. */
 static int finish_file(struct journal_snapshot_writer *w, struct error *e)
 {
     const struct env_ops *ops = w->j->env->ops;
@@ -163,6 +169,7 @@ static int finish_file(struct journal_snapshot_writer *w, struct error *e)
     return rc;
 }
 
+/* Closes and deletes the temporary snapshot file. */
 static void discard_file(struct journal_snapshot_writer *w)
 {
     if (w->file != NULL) {
@@ -172,6 +179,8 @@ static void discard_file(struct journal_snapshot_writer *w)
     (void)w->j->env->ops->remove(w->j->env, w->part, NULL);
 }
 
+/* Writes the queued chunks on a worker thread, and finishes the file after the last one. After an
+ * error, the file is deleted. */
 static void writer_run(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
@@ -210,6 +219,7 @@ static void writer_free(struct journal_snapshot_writer *w)
     journal_continue_close(j);
 }
 
+/* Frees a list of chunks, calling the callback of each with `status`. */
 static void complete_chunks(struct snapshot_chunk *c, int status)
 {
     while (c != NULL) {

@@ -61,6 +61,8 @@ static int read_exact(struct journal_snapshot_reader *r, uint64_t at, void *out,
     return rc;
 }
 
+/* Validates both ends of a snapshot file against the expected index and term, and reads its
+ * metadata into `meta`. */
 static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t index, uint64_t term,
                                    struct buf *meta, struct error *e)
 {
@@ -113,6 +115,7 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
     return 0;
 }
 
+/* Opens the snapshot with this index and term in `dir`, and reads its metadata into `meta`. */
 static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_t term,
                        struct journal_snapshot_reader **out, struct buf *meta, struct error *e)
 {
@@ -170,6 +173,7 @@ int snapshot_check(struct env *env, const char *dir, uint64_t index, uint64_t te
     return rc;
 }
 
+/* Reads the next block into r->block, and verifies its checksum. */
 static int next_block(struct journal_snapshot_reader *r, struct error *e)
 {
     uint8_t head[SNAPSHOT_BLOCK_HEADER];
