@@ -3,6 +3,8 @@
 
 #include "sandbox/sandbox.h"
 
+/* Implements compile(text, name, env), which returns the chunk as a function whose globals are
+ * `env`. */
 static int chunks_compile(lua_State *L)
 {
     size_t len;
@@ -19,6 +21,7 @@ static int chunks_compile(lua_State *L)
     return 1;
 }
 
+/* Implements lock(t), which returns a read-only version of a table. */
 static int chunks_lock(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -27,6 +30,7 @@ static int chunks_lock(lua_State *L)
     return 1;
 }
 
+/* Implements globals(), which returns a shallow copy of the sandbox's globals. */
 static int chunks_globals(lua_State *L)
 {
     lua_settop(L, 0);
@@ -56,6 +60,7 @@ static int call_and_raise(lua_State *L)
     return ok ? 1 : lua_error(L);
 }
 
+/* Implements raising(f), which returns a function that calls `f` through call_and_raise(). */
 static int chunks_raising(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);

@@ -22,6 +22,7 @@ static int rank_type(int type)
     }
 }
 
+/* Compares the numbers at two stack indices, and returns -1, 0 or 1. */
 static int compare_numbers(lua_State *L, int a, int b)
 {
     if (lua_compare(L, a, b, LUA_OPLT)) {
@@ -30,6 +31,7 @@ static int compare_numbers(lua_State *L, int a, int b)
     return lua_compare(L, b, a, LUA_OPLT);
 }
 
+/* Compares the strings at two stack indices bytewise, regardless of the locale. */
 static int compare_strings(lua_State *L, int a, int b)
 {
     size_t alen, blen;
@@ -89,6 +91,7 @@ static void push_keys(lua_State *L, int t, lua_Integer n)
     sandbox_merge_sort(L, n, key_less, false);
 }
 
+/* Returns the number of bits needed to represent `n`, which is at least 1. */
 static unsigned log2_of(uint64_t n)
 {
     unsigned bits = 1;

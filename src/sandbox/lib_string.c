@@ -13,6 +13,7 @@
 #include "sandbox/lua_pattern.h"
 #include "sandbox/sandbox.h"
 
+/* Implements string.rep, with a limit on the size of the result. */
 static int s_rep(lua_State *L)
 {
     size_t len, sep_len;
@@ -55,6 +56,7 @@ static size_t start_of(lua_Integer at, size_t len)
     return len - (size_t)(-at);
 }
 
+/* Searches `s` from offset `at` for the literal text `p`, and pushes the results of string.find. */
 static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const char *p,
                       size_t plen)
 {
@@ -69,6 +71,8 @@ static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const 
     return 2;
 }
 
+/* Returns true if `p` has a character that is special in Lua patterns, so that a plain search is
+ * not enough. */
 static bool has_specials(const char *p, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -79,6 +83,7 @@ static bool has_specials(const char *p, size_t len)
     return false;
 }
 
+/* Implements string.find if `find` is true, and string.match otherwise. */
 static int find_or_match(lua_State *L, bool find)
 {
     size_t len, plen;
@@ -139,6 +144,7 @@ static int gmatch_step(lua_State *L)
     return 0;
 }
 
+/* Implements string.gmatch with the pattern matcher that the budget can interrupt. */
 static int s_gmatch(lua_State *L)
 {
     size_t len;
@@ -205,6 +211,7 @@ static void add_replacement(struct pattern *m, luaL_Buffer *b, const char *s, co
     }
 }
 
+/* Implements string.gsub with the pattern matcher that the budget can interrupt. */
 static int s_gsub(lua_State *L)
 {
     size_t len, plen;

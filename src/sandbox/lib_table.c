@@ -28,6 +28,8 @@ static lua_Integer check_writable(lua_State *L, int index)
     return n;
 }
 
+/* Implements table.insert without metamethods, charging the budget for the elements that it
+ * moves. */
 static int t_insert(lua_State *L)
 {
     lua_Integer n = check_writable(L, 1), at = n + 1;
@@ -47,6 +49,8 @@ static int t_insert(lua_State *L)
     return 0;
 }
 
+/* Implements table.remove without metamethods, charging the budget for the elements that it
+ * moves. */
 static int t_remove(lua_State *L)
 {
     lua_Integer n = check_writable(L, 1);
@@ -68,6 +72,7 @@ static int t_remove(lua_State *L)
     return 1;
 }
 
+/* Implements table.concat without metamethods, charging the budget for each element. */
 static int t_concat(lua_State *L)
 {
     lua_Integer n = list_length(L, 1);
@@ -106,6 +111,7 @@ static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, u
     return n;
 }
 
+/* Implements table.unpack without metamethods, for at most SANDBOX_UNPACK_MAX values. */
 static int t_unpack(lua_State *L)
 {
     lua_Integer n = list_length(L, 1);
@@ -119,6 +125,7 @@ static int t_unpack(lua_State *L)
     return (int)count;
 }
 
+/* Implements table.pack. */
 static int t_pack(lua_State *L)
 {
     int n = lua_gettop(L);
@@ -132,6 +139,7 @@ static int t_pack(lua_State *L)
     return 1;
 }
 
+/* Implements table.move without metamethods, charging the budget for each element. */
 static int t_move(lua_State *L)
 {
     lua_Integer first = luaL_checkinteger(L, 2), last = luaL_checkinteger(L, 3);

@@ -95,6 +95,8 @@ static int map_unicode(lua_State *L, utf8proc_option_t options)
 
 static int codec_nfc(lua_State *L) { return map_unicode(L, UTF8PROC_STABLE | UTF8PROC_COMPOSE); }
 
+/* Implements fold(text), which normalizes Unicode text for comparison by folding case and removing
+ * accents. */
 static int codec_fold(lua_State *L)
 {
     return map_unicode(L, UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |
@@ -103,6 +105,8 @@ static int codec_fold(lua_State *L)
 
 /* ---- Bytes ---- */
 
+/* Implements inflate(bytes, size). Returns nothing unless the raw DEFLATE data expands to exactly
+ * `size` bytes. */
 static int codec_inflate(lua_State *L)
 {
     luaL_Buffer result;
@@ -162,6 +166,7 @@ static void xml_fail(struct xml_scanner *s, const char *why)
     (void)XML_StopParser(s->parser, XML_FALSE);
 }
 
+/* Queues an Expat start tag and its attributes as an event for Lua. */
 static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes)
 {
     struct xml_scanner *s = arg;
@@ -176,6 +181,7 @@ static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes
     }
 }
 
+/* Queues an Expat end tag as an event for Lua. */
 static void on_close(void *arg, const XML_Char *name)
 {
     struct xml_scanner *s = arg;
@@ -184,6 +190,7 @@ static void on_close(void *arg, const XML_Char *name)
     buf_put_span(&s->events, span_of(name));
 }
 
+/* Queues Expat character data as an event for Lua. */
 static void on_text(void *arg, const XML_Char *text, int len)
 {
     struct xml_scanner *s = arg;
@@ -191,6 +198,7 @@ static void on_text(void *arg, const XML_Char *text, int len)
     buf_put_bytes(&s->events, text, (size_t)len);
 }
 
+/* Rejects a document type declaration, which could define entities. */
 static void on_doctype(void *arg, const XML_Char *name, const XML_Char *system_id,
                        const XML_Char *public_id, int has_subset)
 {
@@ -256,12 +264,15 @@ static void push_name(lua_State *L, struct xml_scanner *s)
     lua_rawset(L, lua_upvalueindex(UP_NAMES));
 }
 
+/* Pushes the next string from the scanner's queued events. */
 static void push_text(lua_State *L, struct xml_scanner *s)
 {
     struct span text = reader_bytes(&s->unread);
     lua_pushlstring(L, text.data, text.len);
 }
 
+/* Returns the next XML event to Lua: "open", name, attributes; "close", name; "text", text; or
+ * "error", message. Returns nothing at the end. */
 static int xml_next(lua_State *L)
 {
     struct xml_scanner *s = lua_touserdata(L, lua_upvalueindex(UP_SCANNER));
@@ -300,6 +311,7 @@ static int xml_next(lua_State *L)
     return 3;
 }
 
+/* Implements xml(document), which returns an iterator over the document's tags and text. */
 static int codec_xml(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TSTRING);

@@ -49,6 +49,7 @@ void lua_json_mark_list(lua_State *L)
     lua_setmetatable(L, -2);
 }
 
+/* Returns true if the table at `index` has the metatable that marks a JSON list. */
 static bool is_marked(lua_State *L, int index)
 {
     if (!lua_getmetatable(L, index)) {
@@ -117,6 +118,8 @@ static void charge_encoder(struct encoder *c)
 
 static void encode_value(struct encoder *c, int index, const struct frame *at);
 
+/* Writes the path of the value being encoded, such as ".seats[2]", for an error message. Returns
+ * its length. */
 static size_t put_path(char *out, size_t cap, const struct frame *at)
 {
     if (at == NULL || at->depth == 0) {
@@ -182,6 +185,7 @@ struct keys {
     size_t integers;
 };
 
+/* Counts a table's keys by type, and finds its largest positive integer key. */
 static struct keys count_keys(lua_State *L, int index)
 {
     struct keys k = { 0 };
@@ -200,6 +204,8 @@ static struct keys count_keys(lua_State *L, int index)
     return k;
 }
 
+/* Encodes elements 1 to `max` of the table at `index` as a JSON array. `at` is the table's path,
+ * for errors. */
 static void encode_list(struct encoder *c, int index, lua_Integer max, const struct frame *at)
 {
     struct frame here = { .up = at, .depth = at->depth + 1 };
@@ -223,6 +229,8 @@ static int compare_keys(const void *a, const void *b)
     return x->len < y->len ? -1 : x->len > y->len;
 }
 
+/* Encodes the table at `index`, which has `count` string keys, as a JSON object with sorted
+ * keys. */
 static void encode_object(struct encoder *c, int index, size_t count, const struct frame *at)
 {
     enum { FEW = 16 };
@@ -304,6 +312,8 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
     lua_pop(L, 1);
 }
 
+/* Returns true if a list has too many holes to be encoded as an array. `cjson` holds the lua-cjson
+ * limits, or is NULL. */
 static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys *k)
 {
     if (cjson == NULL) {
@@ -313,6 +323,8 @@ static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys 
            k->max > (lua_Integer)k->integers * cjson->ratio + cjson->slack;
 }
 
+/* Encodes a table as an array or an object according to its keys, and raises an error if it is
+ * neither. */
 static void encode_table(struct encoder *c, int index, const struct frame *at)
 {
     if (at->depth >= JSON_DEPTH_MAX || (c->cjson != NULL && at->depth >= c->cjson->max_depth)) {
@@ -336,6 +348,7 @@ static void encode_table(struct encoder *c, int index, const struct frame *at)
     }
 }
 
+/* Encodes the Lua value at `index`, or raises an error that names its path `at`. */
 static void encode_value(struct encoder *c, int index, const struct frame *at)
 {
     lua_State *L = c->L;
@@ -376,6 +389,8 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     }
 }
 
+/* Appends the JSON for the value at `index` to `out`. `other` encodes userdata and `cjson` selects
+ * lua-cjson behavior; both may be NULL. */
 static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other_cb other,
                         const struct cjson_settings *cjson)
 {
@@ -600,6 +615,8 @@ static int l_encode(lua_State *L)
     return 1;
 }
 
+/* Implements json.list([t]), which marks a table so that it is encoded as an array even if it is
+ * empty. */
 static int l_list(lua_State *L)
 {
     if (lua_isnoneornil(L, 1)) {
@@ -618,6 +635,8 @@ static int l_list(lua_State *L)
     return 1;
 }
 
+/* Implements json.is_list(v), which is true for a table that is marked as a list or has array
+ * elements. */
 static int l_is_list(lua_State *L)
 {
     lua_pushboolean(L, lua_istable(L, 1) && (is_marked(L, 1) || lua_rawlen(L, 1) > 0));

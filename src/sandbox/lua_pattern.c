@@ -25,6 +25,7 @@
 
 static const char *match(struct pattern *m, const char *s, const char *p);
 
+/* Counts one matching step, and charges the budget for the steps in batches. */
 static void charge_step(struct pattern *m)
 {
     if (++m->steps % STEPS_BATCH == 0) {
@@ -75,6 +76,8 @@ static const char *class_end(struct pattern *m, const char *p)
     return p + 1;
 }
 
+/* Returns true if `c` is in a class such as %a or %D. Any other `class` character matches only
+ * itself. */
 static bool in_letter_class(int c, int class)
 {
     bool in;
@@ -137,6 +140,7 @@ static bool matches_single(struct pattern *m, const char *s, const char *p, cons
     }
 }
 
+/* Matches %bxy at `s`, where `p` points to x. Returns the end of the match, or NULL. */
 static const char *match_balance(struct pattern *m, const char *s, const char *p)
 {
     if (p >= m->pat_end - 1) {
@@ -160,6 +164,8 @@ static const char *match_balance(struct pattern *m, const char *s, const char *p
     return NULL;
 }
 
+/* Matches the pattern item from `p` to `end` as often as possible, backtracking until the rest
+ * matches. Returns the end of the match, or NULL. */
 static const char *expand_max(struct pattern *m, const char *s, const char *p, const char *end)
 {
     ptrdiff_t i = 0;
@@ -175,6 +181,8 @@ static const char *expand_max(struct pattern *m, const char *s, const char *p, c
     return NULL;
 }
 
+/* Matches the pattern item from `p` to `end` as few times as the rest of the pattern allows.
+ * Returns the end of the match, or NULL. */
 static const char *expand_min(struct pattern *m, const char *s, const char *p, const char *end)
 {
     for (;; s++) {
@@ -188,6 +196,7 @@ static const char *expand_min(struct pattern *m, const char *s, const char *p, c
     }
 }
 
+/* Starts a capture at `s`, and matches the rest of the pattern. `what` is OPEN or POSITION. */
 static const char *capture_open(struct pattern *m, const char *s, const char *p, ptrdiff_t what)
 {
     if (m->level >= PATTERN_CAPTURES_MAX) {
@@ -203,6 +212,7 @@ static const char *capture_open(struct pattern *m, const char *s, const char *p,
     return rest;
 }
 
+/* Ends the innermost open capture at `s`, and matches the rest of the pattern. */
 static const char *capture_close(struct pattern *m, const char *s, const char *p)
 {
     int i = m->level - 1;
@@ -220,6 +230,8 @@ static const char *capture_close(struct pattern *m, const char *s, const char *p
     return rest;
 }
 
+/* Matches the text of an earlier capture (%1 to %9) at `s`. Returns the end of the match, or
+ * NULL. */
 static const char *back_reference(struct pattern *m, const char *s, int digit)
 {
     int i = digit - '1';
@@ -283,6 +295,8 @@ static const char *match_escaped(struct pattern *m, const char *s, const char *p
     return match_repeated(m, s, p);
 }
 
+/* Matches the pattern `p` at `s`, according to its first item. Returns the end of the match, or
+ * NULL. */
 static const char *match_item(struct pattern *m, const char *s, const char *p)
 {
     switch (*p) {

@@ -14,6 +14,7 @@ static struct span check_span(lua_State *L, int index)
     return span_make(text, len);
 }
 
+/* Pushes nil, the message, the error code and the hint, and returns their number. */
 static int push_error(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -94,6 +95,7 @@ static int zone_parse(lua_State *L)
     return 1;
 }
 
+/* Pushes the contents of the struct buf that is passed as light userdata. */
 static int push_buffer(lua_State *L)
 {
     const struct buf *text = lua_touserdata(L, 1);

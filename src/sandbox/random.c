@@ -41,6 +41,7 @@ static inline void rotate_rows(lanes x[4], bool back)
     x[3] = back ? left3 : right3;
 }
 
+/* Generates the next block of the ChaCha key stream. */
 static void next_block(struct random *r)
 {
     uint32_t in[16] = { 0x61707865, 0x3320646e, 0x79622d32, 0x6b206574 };

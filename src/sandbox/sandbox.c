@@ -39,6 +39,7 @@ static uint64_t cpu_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+/* Returns the elapsed real time in nanoseconds, from the monotonic clock. */
 static uint64_t wall_ns(void)
 {
     struct timespec t;
@@ -63,6 +64,8 @@ static uint64_t cpu_ms_max(const struct sandbox *sb)
     return sb->cpu_ms_max != 0 ? sb->cpu_ms_max : SANDBOX_CPU_MS_MAX;
 }
 
+/* Returns true if the running code has exceeded its instruction or CPU time limit. It also calls
+ * the `busy` callback periodically. */
 static bool over_budget(struct sandbox *sb)
 {
     if (sb->over) {
@@ -86,6 +89,7 @@ static bool over_budget(struct sandbox *sb)
 
 static void budget_hook(lua_State *L, lua_Debug *ar);
 
+/* Makes the budget hook run every `quantum` instructions. */
 static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 {
     sb->quantum_armed = quantum;
@@ -137,6 +141,8 @@ static void raise_too_deep(lua_State *L)
     lua_error(L);
 }
 
+/* The Lua count hook. It enforces the budget and the call depth, and yields when the time slice is
+ * used up. */
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -259,6 +265,7 @@ static int base_tostring(lua_State *L)
     return 1;
 }
 
+/* The __newindex metamethod of read-only tables, which always raises an error. */
 static int reject_write(lua_State *L)
 {
     if (lua_type(L, 2) == LUA_TSTRING) {
@@ -278,6 +285,7 @@ bool sandbox_is_locked(lua_State *L, int index)
     return is;
 }
 
+/* Implements rawset, but rejects read-only tables. */
 static int base_rawset(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -291,6 +299,7 @@ static int base_rawset(lua_State *L)
     return 1;
 }
 
+/* Implements setmetatable, but rejects __gc metamethods. */
 static int base_setmetatable(lua_State *L)
 {
     int type = lua_type(L, 2);
@@ -310,6 +319,7 @@ static int base_setmetatable(lua_State *L)
     return 1;
 }
 
+/* The __pairs metamethod of a read-only table, which iterates over the table that it wraps. */
 static int locked_table_pairs(lua_State *L)
 {
     lua_settop(L, 1);
@@ -379,6 +389,7 @@ static void copy_allowed(lua_State *L, const char *const *names)
     lua_pop(L, 1);
 }
 
+/* Adds the allowed base functions to the table of globals on top of the stack. */
 static void open_base(lua_State *L)
 {
     static const char *const allowed[] = { "assert", "error",    "getmetatable", "ipairs",
@@ -395,6 +406,8 @@ static void open_base(lua_State *L)
     luaL_setfuncs(L, own, 0);
 }
 
+/* Adds a read-only `math` library with the sandbox's own `random` to the table on top of the
+ * stack. */
 static void open_math(lua_State *L)
 {
     static const char *const allowed[] = {
@@ -411,6 +424,7 @@ static void open_math(lua_State *L)
     lua_setfield(L, -2, "math");
 }
 
+/* Adds a read-only `utf8` library to the table on top of the stack. */
 static void open_utf8(lua_State *L)
 {
     static const char *const allowed[] = { "char", "charpattern", "codepoint", "codes",
@@ -435,6 +449,7 @@ static void lock_strings(lua_State *L)
     lua_pop(L, 2);
 }
 
+/* Builds the sandbox's globals. It runs in a protected call, because it may run out of memory. */
 static int open_protected(lua_State *L)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -514,6 +529,7 @@ void sandbox_strict(lua_State *L)
     lua_pop(L, 1);
 }
 
+/* Aborts the process after a Lua error outside a protected call. */
 static int on_panic(lua_State *L)
 {
     const char *text = lua_tostring(L, -1);

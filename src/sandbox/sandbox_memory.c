@@ -53,6 +53,8 @@ void sandbox_pool_free(struct sandbox_pool *pool)
 static size_t class_of(size_t bytes) { return (bytes + CLASS_BYTES - 1) / CLASS_BYTES; }
 static bool is_small(size_t bytes) { return bytes <= (size_t)CLASSES * CLASS_BYTES; }
 
+/* Takes a block from the free list of its size class, or cuts one from the current chunk. Returns
+ * NULL if memory runs out. */
 static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
 {
     size_t class = class_of(bytes);
@@ -78,6 +80,7 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
     return block;
 }
 
+/* Returns a block to the free list of its size class. */
 static void small_free(struct sandbox_pool *pool, void *block, size_t bytes)
 {
     size_t class = class_of(bytes);

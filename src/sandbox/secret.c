@@ -27,6 +27,7 @@ struct span secret_or_string(lua_State *L, int index)
     return bytes;
 }
 
+/* The __tostring metamethod of secrets, which shows only the name. */
 static int secret_tostring(lua_State *L)
 {
     lua_getiuservalue(L, 1, SECRET_NAME);
