@@ -21,6 +21,8 @@
 
 /* ---- Requests ----------------------------------------------------------------- */
 
+/* Calls the callback of a local client's request, and records the log index that the client has now
+ * seen. */
 static void respond_to_client(struct pending *p, const struct answer *a)
 {
     struct request *r = p->r;
@@ -56,6 +58,7 @@ static void respond_to_transaction(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_exec = { .respond = respond_to_transaction };
 
+/* Sets the error for a request that is rejected because the node is stopping. */
 static void error_closing(struct error *e)
 {
     (void)error_set(e, ERR_NOTREADY, "this node is stopping; nothing was done");
@@ -109,6 +112,7 @@ static void retry_if_policy_pending(const struct pending *p, struct error *e)
     }
 }
 
+/* Looks up a request's command, and then runs it if it is a node command or queues it otherwise. */
 static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
@@ -128,6 +132,7 @@ static int accept_request(struct pending *p, struct error *e)
     return rc;
 }
 
+/* Gives a transaction its ID and queues it, unless this node's role does not allow writes. */
 static int accept_transaction(struct pending *p, struct error *e)
 {
     int rc = check_role(p->service, false, e);
@@ -138,6 +143,8 @@ static int accept_transaction(struct pending *p, struct error *e)
     return rc;
 }
 
+/* Creates and routes the pending request for `r`, or rejects it. `transaction` is true for an EXEC
+ * with several commands. */
 static void submit(struct service *s, struct request *r, bool transaction)
 {
     struct error e;
@@ -189,6 +196,7 @@ void service_cancel(struct service *s, struct request *r)
 
 static void on_resume(void *arg) { service_wake(arg); }
 
+/* Allocates the service's timers and submodules. Returns false if memory runs out. */
 static bool create_submodules(struct service *s, const struct service_options *o)
 {
     const struct env_ops *ops = s->env->ops;
@@ -254,6 +262,8 @@ void service_detach(struct service *s)
     recorder_stop(s->recorder);
 }
 
+/* Fails a pending request because the node is stopping. Its outcome is reported as unknown if it
+ * may have been logged. */
 static void fail_at_shutdown(struct pending *p)
 {
     struct error e;

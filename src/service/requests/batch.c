@@ -86,6 +86,7 @@ static void requeue_group(struct service *s, struct response_group *g)
     }
 }
 
+/* Returns true if a group of responses that wrote nothing may be sent. */
 static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
     /* A confirmed round is ready once no entry that it depends on is still in flight. */
@@ -137,6 +138,8 @@ static void on_round_confirmed(void *group, int status)
     service_wake(s);
 }
 
+/* Delays a group of responses that wrote nothing until this node has confirmed that it is still the
+ * leader. */
 static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
@@ -146,6 +149,7 @@ static void start_round(struct service *s, struct response_group *g)
     cluster_read(s->cluster, on_round_confirmed, g);
 }
 
+/* Rejects all requests of a group with ERR_NOMEM, and frees the group. */
 static void reject_out_of_memory(struct service *s, struct response_group *g)
 {
     struct error e;
@@ -160,6 +164,8 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
     response_groups_push(&s->ready, refused);
 }
 
+/* Keeps the event loop polling until shortly after the expected commit, if commits are fast enough
+ * for that to pay off. */
 static void stay_awake(struct service *s, uint64_t commit_at_ns)
 {
     if (s->batches->commit_ns < QUICK_COMMIT_NS) {
@@ -167,6 +173,8 @@ static void stay_awake(struct service *s, uint64_t commit_at_ns)
     }
 }
 
+/* Proposes the batch as a log entry, and queues its responses until the commit. A batch that wrote
+ * nothing only confirms leadership. */
 static void close_batch(struct service *s, struct batch *b)
 {
     struct batches *all = s->batches;
@@ -271,6 +279,8 @@ static void move_reads(struct service *s)
     }
 }
 
+/* Returns true if the leader should let more requests queue up, because there are few and it has
+ * just proposed an entry. */
 static bool should_wait_for_more(const struct service *s)
 {
     const struct batches *all = s->batches;
@@ -347,6 +357,7 @@ static void retry_or_fail(struct pending *p)
     }
 }
 
+/* Empties a group, and retries or fails each of its requests. */
 static void retry_or_fail_group(struct response_group *g)
 {
     struct pending_list requests = g->requests;

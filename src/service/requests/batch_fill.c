@@ -13,6 +13,7 @@
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
 
+/* Replaces a policy response with an error. */
 static void set_rejection(struct policy_response *a, int code, const char *message,
                           const char *hint)
 {
@@ -40,6 +41,8 @@ static bool is_final_result(int code)
     }
 }
 
+/* Stores a request's outcome under its ID, so that a retry gets the same result. A success is also
+ * recorded for resend detection, if that applies. */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
@@ -225,12 +228,14 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
     return true;
 }
 
+/* Returns true if the batch has reached its limit of requests, bytes or time. */
 static bool is_full(struct service *s, const struct batch *b)
 {
     return b->requests >= BATCH_REQUESTS_MAX || b->entry->len >= BATCH_BYTES_SOFT ||
            s->env->ops->mono_ns(s->env) >= b->stop_ns;
 }
 
+/* Shows the policy the next queued requests, so that it can prefetch the data that they need. */
 static void look_ahead(struct service *s)
 {
     const struct call *calls[POLICY_LOOK_AHEAD];

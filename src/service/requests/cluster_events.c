@@ -11,6 +11,7 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
+/* Records the new role and leader. If either has changed, forwarded requests are queued again. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     struct service *s = arg;
@@ -31,6 +32,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     service_wake(s);
 }
 
+/* Starts housekeeping and queued requests once the leader can evaluate them. */
 static void on_ready(void *arg)
 {
     struct service *s = arg;
@@ -38,6 +40,8 @@ static void on_ready(void *arg)
     service_wake(s);
 }
 
+/* Notifies watchers and listeners of a committed entry. `mine` is true if this node proposed it, so
+ * that responses are waiting. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct service *s = arg;
@@ -53,6 +57,7 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
     service_wake(s);
 }
 
+/* Handles the loss of this node's uncommitted entries from index `first` on. */
 static void on_undone(void *arg, uint64_t first)
 {
     struct service *s = arg;
@@ -60,6 +65,8 @@ static void on_undone(void *arg, uint64_t first)
     service_wake(s);
 }
 
+/* Marks the policy for reloading and notifies watchers and listeners, after a snapshot has replaced
+ * the store. */
 static void on_restored(void *arg, struct store *store)
 {
     struct service *s = arg;
@@ -75,6 +82,8 @@ static void on_member(void *arg, const struct cluster_member_change *m)
     notify_member(s, m);
 }
 
+/* Dispatches a frame from another node: forwarded requests, their responses, or records of rejected
+ * requests. */
 static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t *data, size_t len)
 {
     struct service *s = arg;

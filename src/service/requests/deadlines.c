@@ -9,6 +9,8 @@
 #include "service/requests/requests.h"
 #include "service/requests/transaction.h"
 
+/* Fails a request that has timed out. Its outcome is reported as unknown if it may have been
+ * logged. */
 static void fail_at_deadline(struct pending *p)
 {
     struct service *s = p->service;
@@ -67,6 +69,8 @@ struct sweep {
     bool deaf;       /* The leader does not receive this node's messages. */
 };
 
+/* Returns true if a request should fail now, because of its deadline or because no leader
+ * responds. */
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
     if (p->responded || p->state == PENDING_NODE) {
@@ -77,6 +81,7 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
            (w->deaf && p->state == PENDING_FORWARDED);
 }
 
+/* Fails a request that is_overdue() has selected, with the error that fits the reason. */
 static void fail_overdue(const struct sweep *w, struct pending *p)
 {
     if (p->responded) {

@@ -62,6 +62,8 @@ void forwarding_free(struct forwarding *f)
 
 /* ---- Slots ----------------------------------------------------------------- */
 
+/* Adds a request to the table of forwarded requests, and gives it the number that its response will
+ * carry. Returns false if the table is full. */
 static bool acquire_slot(struct forwarding *f, struct pending *p)
 {
     if (f->slots_used * 2 >= f->slots_count) {
@@ -91,6 +93,7 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
     return true;
 }
 
+/* Removes a request from the table of forwarded requests. */
 static void release_slot(struct pending *p)
 {
     struct forwarding *f = p->service->forwarding;
@@ -100,6 +103,7 @@ static void release_slot(struct pending *p)
     f->slots_used--;
 }
 
+/* Returns the forwarded request with this number, or NULL if it is no longer waiting. */
 static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 {
     uint32_t at = (uint32_t)(number & SLOT_MASK);
@@ -109,6 +113,8 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 
 /* ---- Sending requests ---------------------------------------------------------- */
 
+/* Encodes a user's name, access level and roles. A guest ID is sent as an extra role, if the
+ * cluster's feature level supports it. */
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
     bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
@@ -129,6 +135,7 @@ static void put_user(struct buf *b, const struct policy_user *user, const struct
     }
 }
 
+/* Appends a request to the frame for the leader, and sets the time at which to resend it. */
 static void put_request(struct forwarding *f, struct pending *p)
 {
     struct buf *b = &f->out;
@@ -253,6 +260,7 @@ struct leader_response {
     struct span facts; /* From the preceding record; data is NULL if there was none. */
 };
 
+/* Decodes one response from the leader. Returns false if it is malformed. */
 static bool read_response(struct reader *r, struct leader_response *a)
 {
     a->number = reader_varint(r);
@@ -271,6 +279,8 @@ static bool read_response(struct reader *r, struct leader_response *a)
     return !r->failed;
 }
 
+/* Passes the leader's response to the client. The metadata that an older leader omits is recovered
+ * from the response's text. */
 static void deliver_response(struct pending *p, const struct leader_response *a, int code)
 {
     struct buf recovered = BUF_INIT;
@@ -302,6 +312,8 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
     buf_free(&recovered);
 }
 
+/* Completes the forwarded request that a response refers to, or keeps it for resending if the
+ * leader could not decide it. */
 static void handle_response(struct service *s, const struct leader_response *a)
 {
     struct pending *p = find_slot(s->forwarding, a->number);

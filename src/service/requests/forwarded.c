@@ -24,6 +24,7 @@ struct forwarding_peer {
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
+/* Sends a node its buffered responses in one frame, or drops them if that fails. */
 static void send_responses(struct service *s, struct forwarding_peer *to)
 {
     if (to->responses.len == 0) {
@@ -60,6 +61,7 @@ void forwarded_free(struct service *s)
  * frame. */
 #define RESPONSE_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
+/* Starts a response record in the frame for the node that forwarded `p`, and returns that frame. */
 static struct buf *begin_response(struct pending *p, uint64_t number)
 {
     struct forwarding_peer *to = p->peer;
@@ -106,6 +108,7 @@ static struct span fields_without_offers(const struct answer *a)
                                   : SPAN_EMPTY;
 }
 
+/* Encodes the result of a forwarded request for the node that sent it. */
 static void put_response(struct pending *p, const struct answer *a)
 {
     struct error e;
@@ -133,6 +136,7 @@ static void put_response(struct pending *p, const struct answer *a)
     service_wake(p->service);
 }
 
+/* Tells the forwarding node that this node is not the leader and did not evaluate the request. */
 static void put_not_leader(struct pending *p)
 {
     buf_put_u8(begin_response(p, p->number), OUTCOME_NOT_LEADER);
@@ -143,6 +147,8 @@ static const struct pending_origin from_another_node = { put_response, put_not_l
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
+/* Returns the state for a node that forwards requests, creating it on first use. Returns NULL on
+ * failure. */
 static struct forwarding_peer *find_forwarding_peer(struct service *s, const char *address)
 {
     struct forwarding_peer *from = s->forwarding_peers;
@@ -206,6 +212,7 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
+/* Queues a request that another node has forwarded. It is dropped if the queue is full. */
 static void accept_request(struct service *s, struct forwarding_peer *from,
                            struct shared_args *args, const struct forwarded_request *in,
                            const struct span *argv)

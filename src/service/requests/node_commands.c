@@ -41,6 +41,8 @@ static void node_run_free(struct node_run *run)
     mem_free(run);
 }
 
+/* Creates the state of a running node command, with its own copy of the request, which may outlive
+ * the client. Returns NULL if memory runs out. */
 static struct node_run *node_run_new(const struct request *r)
 {
     struct node_run *run = mem_zalloc(sizeof *run);
@@ -139,6 +141,8 @@ void service_answer(struct service *s, struct request *r, int code, const struct
 
 /* ---- Output --------------------------------------------------------------------------- */
 
+/* Returns the client's request if it is still waiting and accepts intermediate output, and
+ * otherwise NULL. */
 static struct request *streaming_client(struct request *r)
 {
     const struct node_run *run = r->impl;

@@ -10,6 +10,7 @@
 /* Space for the longest next-page command of a list, which contains two quoted keys. */
 #define NEXT_BYTES_MAX 2048
 
+/* Returns the number of seats and standing places in an order's JSON. */
 static uint64_t count_seats(struct span order)
 {
     struct span list, place;
@@ -28,6 +29,8 @@ static uint64_t count_seats(struct span order)
     return seats;
 }
 
+/* Appends an order's ID, customer, state, expiry and seat count to `facts`, if `json` describes an
+ * order. */
 static void put_order(struct buf *facts, struct span json)
 {
     char text[ID_BYTES_MAX + 1];

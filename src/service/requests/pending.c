@@ -95,6 +95,7 @@ size_t pending_count(const struct service *s) { return s->pool->count; }
 
 struct pending *pending_first(const struct service *s) { return s->pool->all; }
 
+/* Adds POOL_REQUESTS free requests to the pool. Returns false if memory runs out. */
 static bool add_block(struct pending_pool *pool)
 {
     struct pending_block *block = mem_zalloc(sizeof *block);
@@ -130,6 +131,7 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     return p;
 }
 
+/* Removes a request from the pool's list of requests in use. */
 static void unlink_from_all(struct pending_pool *pool, struct pending *p)
 {
     if (p->all_prev != NULL) {
@@ -225,6 +227,7 @@ void pending_route(struct pending *p)
 
 /* ---- Parsing ---------------------------------------------------------------------- */
 
+/* Returns 0 if the request's user or plugin may run the command, and an error otherwise. */
 static int check_access(const struct pending *p, const struct command_def *def, struct error *e)
 {
     const struct policy_user *user = &p->user;

@@ -53,6 +53,7 @@ void read_windows_free(struct read_windows *w)
     }
 }
 
+/* Rewinds the store to its committed state for the waiting reads, unless that has been done. */
 static void open_window(struct window *w)
 {
     if (!w->open) {
@@ -70,6 +71,8 @@ void reject_index_timeout(struct pending *p)
     pending_reject(p, &e);
 }
 
+/* Requeues a read that was waiting for a log index, or rejects it if the wait failed and the index
+ * is required. */
 static void on_index_reached(void *arg, int status)
 {
     struct pending *p = arg;
@@ -99,6 +102,8 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
     response_group_reject(w->responses, p, e);
 }
 
+/* Routes a linearizable read: the leader confirms its leadership first, and a follower forwards the
+ * read or waits for a leader. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)
 {
     if (service_leads(s) && !s->leadership_in_doubt) {
@@ -130,6 +135,8 @@ static void confirm_missing(struct service *s, struct window *w, struct pending 
     }
 }
 
+/* Runs a read against the committed state. A "not found" result is passed to confirm_missing(),
+ * because this node may be behind. */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);
@@ -183,6 +190,8 @@ static bool waits_for_index(struct service *s, struct window *w, struct pending 
     return true;
 }
 
+/* Parses a read and evaluates it, unless it must first be confirmed by the leader or wait for a log
+ * index. */
 static void run_read(struct service *s, struct window *w, struct pending *p)
 {
     struct error e;
@@ -213,6 +222,7 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
     evaluate_read(s, w, p);
 }
 
+/* Requeues or rejects a group of linearizable reads when the leadership check has finished. */
 static void on_reads_confirmed(void *group, int status)
 {
     struct response_group *g = group;
@@ -244,6 +254,8 @@ static void on_reads_confirmed(void *group, int status)
     service_wake(s);
 }
 
+/* Restores the store's uncommitted changes after the reads, queues their responses and starts the
+ * waits of the remaining reads. */
 static void close_window(struct service *s, struct window *w)
 {
     struct pending *p;

@@ -39,6 +39,7 @@ bool resend_read(struct span id, struct resend *out)
     return strcmp(text, again) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
 }
 
+/* Formats the derived ID of identical write number `n` in a time slice. */
 static struct span result_id(const struct resend *r, uint64_t args_digest, uint64_t slice,
                              uint64_t n, char out[RESEND_ID_BYTES])
 {
@@ -47,6 +48,7 @@ static struct span result_id(const struct resend *r, uint64_t args_digest, uint6
     return span_make(out, (size_t)len);
 }
 
+/* Returns true if the store has a result for identical write number `n` in a time slice. */
 static bool has_result(const struct store *store, struct span user, const struct resend *r,
                        uint64_t args_digest, uint64_t slice, uint64_t n)
 {

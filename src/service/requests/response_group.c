@@ -62,6 +62,7 @@ void response_groups_remove(struct response_groups *l, struct response_group *g)
     g->next = NULL;
 }
 
+/* Copies a response into the group's buffer, and adds its request to the group. */
 static void store_response(struct response_group *g, struct pending *p, const struct answer *a)
 {
     p->code = a->code;
@@ -104,6 +105,7 @@ void response_group_reject(struct response_group *g, struct pending *p, const st
     store_response(g, p, &(struct answer){ .code = e->code, .error = e });
 }
 
+/* Rebuilds a request's response from the group's buffer, and delivers it. */
 static void send_response(struct response_group *g, struct pending *p)
 {
     if (p->responded) {

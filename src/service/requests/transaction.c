@@ -59,6 +59,7 @@ bool pending_is_transaction(const struct pending *p)
 
 /* ---- Collecting the responses ---------------------------------------------------------------- */
 
+/* Combines the results of all commands of a transaction into one response in the group `g`. */
 static void respond(struct transaction *t, struct response_group *g)
 {
     struct policy_response a = { .index = t->index };
@@ -99,6 +100,7 @@ static void finish_part(struct transaction *t)
     mem_free(t);
 }
 
+/* Records the result or error text of one command of a transaction. */
 static void on_part_response(struct pending *part, const struct answer *a)
 {
     struct transaction *t = part->transaction;
@@ -111,6 +113,7 @@ static void on_part_response(struct pending *part, const struct answer *a)
     finish_part(t);
 }
 
+/* Records that the outcome of one command of a transaction is unknown. */
 static void on_part_lost(struct pending *part)
 {
     part->transaction->lost = true;

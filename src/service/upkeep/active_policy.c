@@ -176,6 +176,7 @@ bool active_policy_missing(const struct service *s)
     return s->active->failed_version != 0 && policy_version(s->policy) == 0;
 }
 
+/* Returns true if the plugins in the store are not the ones that the policy VM has loaded. */
 static bool plugins_differ(const struct service *s)
 {
     return plugins_generation(cluster_store(s->cluster)) != policy_plugins_generation(s->policy);

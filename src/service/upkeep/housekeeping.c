@@ -40,6 +40,7 @@ struct housekeeping {
     uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
 };
 
+/* Marks housekeeping as due, and wakes the service to open a batch. */
 static void on_timer(void *arg)
 {
     struct housekeeping *h = arg;
@@ -82,6 +83,7 @@ bool housekeeping_is_due(const struct service *s) { return s->housekeeping->due;
 
 static const struct span no_args = { "\0", 1 }; /* An encoded empty argument list. */
 
+/* Adds encoded effects to the open log entry, as a transaction with no user or request. */
 static void add_transaction(struct housekeeping *h, const char *command, struct span effects)
 {
     struct entry_tx tx = {
@@ -120,6 +122,8 @@ static bool expiry_due(const struct store *store, uint64_t time_ms)
     return o != NULL && o->expires_ms <= time_ms;
 }
 
+/* Returns true if there are too many stored request results, or the oldest one is past its
+ * retention time. */
 static bool results_due(const struct store *store, uint64_t time_ms)
 {
     uint64_t oldest = store_oldest_result_ms(store);
@@ -127,12 +131,14 @@ static bool results_due(const struct store *store, uint64_t time_ms)
            (oldest != UINT64_MAX && oldest + RESULTS_KEEP_MS < time_ms);
 }
 
+/* Returns true if the oldest ended order is past its retention time. */
 static bool ended_orders_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct order *o = store_oldest_ended(store);
     return o != NULL && o->changed_ms + s->housekeeping->keep_ended_ms < time_ms;
 }
 
+/* Deploys the profile's policy in the open entry, if the cluster needs its first one. */
 static void put_first_policy(struct service *s)
 {
     struct effect f;
@@ -142,6 +148,7 @@ static void put_first_policy(struct service *s)
     }
 }
 
+/* Deletes the oldest stored request results, covering at most RESULT_SLICE_MS at a time. */
 static void drop_results(struct service *s, struct store *store, uint64_t time_ms)
 {
     uint64_t oldest = store_oldest_result_ms(store);
@@ -154,6 +161,8 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
     (void)add_effect(s, "drop-results", &f);
 }
 
+/* Deletes up to BATCH_EXPIRE_MAX ended orders that are past their retention time, with their legacy
+ * notes. */
 static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
     for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
@@ -169,6 +178,8 @@ static void drop_ended_orders(struct service *s, struct store *store, uint64_t t
     }
 }
 
+/* Returns true if orders remain in the legacy format and the feature level allows migrating
+ * them. */
 static bool migration_due(const struct store *store)
 {
     return store_untyped_orders(store) > 0 &&
@@ -211,6 +222,7 @@ static bool on_expired(void *arg, const char *command, struct span effects)
     return s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
 }
 
+/* Expires the holds that are due and serves the waiting lists, in the open entry. */
 static void expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -230,6 +242,7 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     }
 }
 
+/* Returns true if the policy's periodic tick is unfinished or should run again. */
 static bool tick_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct housekeeping *h = s->housekeeping;
@@ -237,6 +250,7 @@ static bool tick_due(const struct service *s, const struct store *store, uint64_
            (time_ms / POLICY_TICK_MS > h->tick && policy_wants_tick(s->policy, store));
 }
 
+/* Starts or continues the policy's periodic tick in the open entry, if it is due. */
 static void run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;

@@ -63,6 +63,7 @@ struct recorder {
 
 static void start_job(struct recorder *r);
 
+/* Starts writing the buffered records. */
 static void on_timer(void *arg)
 {
     struct recorder *r = arg;
@@ -71,6 +72,7 @@ static void on_timer(void *arg)
     start_job(r);
 }
 
+/* Passes the collected records to the callback, with the number of nodes that did not respond. */
 static void finish_collection(struct recorder *r)
 {
     request_refusals_cb cb = r->cb;
@@ -80,6 +82,7 @@ static void finish_collection(struct recorder *r)
     buf_free(&r->all);
 }
 
+/* Ends a collection without waiting for the remaining nodes. */
 static void on_deadline(void *arg)
 {
     struct recorder *r = arg;
@@ -165,6 +168,7 @@ void recorder_add(struct recorder *r, const struct rejection_record *one)
 
 /* ---- On the background thread ------------------------------------------------------------- */
 
+/* Appends the buffered records to the file at `path`, first renaming a full file to PATH.1. */
 static int append_records(struct recorder *r, const char *path)
 {
     const struct env_ops *ops = r->env->ops;
@@ -193,6 +197,7 @@ static int append_records(struct recorder *r, const char *path)
     return rc;
 }
 
+/* Appends the contents of a record file to r->bytes. A file that cannot be read is ignored. */
 static void read_records(struct recorder *r, const char *path)
 {
     const struct env_ops *ops = r->env->ops;
@@ -210,6 +215,7 @@ static void read_records(struct recorder *r, const char *path)
     ops->file_close(f);
 }
 
+/* Appends to the record file or reads both record files, on a background thread. */
 static void run_job(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -228,6 +234,8 @@ static void run_job(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
+/* Delivers the records that were read to the node that requested them. An empty address means this
+ * node. */
 static void send_records(struct recorder *r, const struct record_request *w)
 {
     if (w->address[0] == 0) {
@@ -247,6 +255,7 @@ static void send_records(struct recorder *r, const struct record_request *w)
     buf_free(&b);
 }
 
+/* Responds to the requests that a finished read has served, and starts the next job. */
 static void end_job(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -269,6 +278,8 @@ static void end_job(struct env_job *job)
     start_job(r);
 }
 
+/* Starts writing the buffered records if they are due, or else reading the files for waiting
+ * requests. */
 static void start_job(struct recorder *r)
 {
     bool write = r->pending.len > 0 && (r->due || r->requests != NULL);
@@ -291,6 +302,8 @@ static void start_job(struct recorder *r)
     r->env->ops->job(r->env, &r->job);
 }
 
+/* Queues a request for this node's records from the node at `address`. `number` identifies its
+ * collection. */
 static void add_record_request(struct recorder *r, const char *address, uint64_t number)
 {
     struct record_request *w = mem_zalloc(sizeof *w);

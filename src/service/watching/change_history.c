@@ -80,6 +80,7 @@ static void drop_all(struct change_history *h)
     }
 }
 
+/* Starts the history's range just before `index`, unless it already has one. */
 static void begin_history(struct change_history *h, uint64_t index)
 {
     if (!h->known) {
@@ -171,6 +172,7 @@ bool history_range(const struct change_history *h, uint64_t *from, uint64_t *rea
     return h->known;
 }
 
+/* Returns the next newer change of `event` after `at`, or NULL. */
 static struct stored_change *next_of_event(const struct stored_change *at, struct span event)
 {
     struct stored_change *k = at->bucket_newer;
@@ -180,6 +182,7 @@ static struct stored_change *next_of_event(const struct stored_change *at, struc
     return k;
 }
 
+/* Returns the oldest change of `event` whose log index is above `after`, or NULL. */
 static struct stored_change *find_first_after(const struct change_history *h, struct span event,
                                               uint64_t after)
 {
@@ -191,6 +194,7 @@ static struct stored_change *find_first_after(const struct change_history *h, st
     return found;
 }
 
+/* Builds and caches the JSON of a stored change. Returns false if memory runs out. */
 static bool build_json(struct change_history *h, struct stored_change *k)
 {
     struct buf text = BUF_INIT;

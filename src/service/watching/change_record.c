@@ -18,6 +18,7 @@ void change_record_put(struct buf *record, const struct place_change *c)
     }
 }
 
+/* Decodes one changed seat or area from a change record, and appends it as a JSON object. */
 static void put_place(struct buf *out, struct reader *r)
 {
     unsigned head = reader_u8(r);

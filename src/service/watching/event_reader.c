@@ -41,6 +41,7 @@ struct event_reader {
 
 static struct span event_of(const struct event_reader *r) { return span_make(r->id, r->id_len); }
 
+/* Notifies a reader's owner that its event has a new change. */
 static void on_change(void *arg, struct span event, uint64_t index, struct span json)
 {
     struct event_reader *r = arg;
@@ -76,6 +77,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
 
 /* ---- The full state ------------------------------------------------------------------------- */
 
+/* Adds the reader to those that are waiting for the event's full state to load. */
 static void start_waiting(struct event_reader *r)
 {
     r->waiting = true;
@@ -96,6 +98,7 @@ void event_reader_wake(struct event_reader *r)
     r->cb(r->arg);
 }
 
+/* Releases a reference to an event's full state, if there is one, and clears the pointer. */
 static void release_state(struct event_state **st)
 {
     if (*st != NULL) {
@@ -161,6 +164,8 @@ static bool is_unknown_event(const struct event_reader *r)
            !history_has(watch_history(r->service), event_of(r), r->after);
 }
 
+/* Decides what a reader needs before it can get changes from the history: nothing, a check of its
+ * index, or the event's full state. */
 static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
@@ -206,6 +211,8 @@ static enum event_update_kind request_state(struct event_reader *r, bool newest,
 
 /* ---- Delivering updates --------------------------------------------------------------------- */
 
+/* Gets the reader's next change from the history, and advances the reader. Returns UPDATE_NONE if
+ * there is none. */
 static enum event_update_kind deliver_change(struct event_reader *r, struct event_update *out)
 {
     struct change_view change;

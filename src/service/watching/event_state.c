@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "service/watching/seat_watch.h"
 
+/* Unlinks and frees the cached state that the list link `at` points to. */
 static void free_state(struct event_state **at)
 {
     struct event_state *st = *at;
@@ -41,6 +42,8 @@ static void evict_unused(struct service *s)
     }
 }
 
+/* Stores the result of `seats` as the event's state, and wakes the readers that are waiting for
+ * it. */
 static void on_response(struct request *r, const struct answer *a)
 {
     struct event_state *st = r->arg;
@@ -63,6 +66,8 @@ static void on_response(struct request *r, const struct answer *a)
     event_state_release(st);
 }
 
+/* Submits a `seats` request for the event's full state, as a linearizable read if st->newest is
+ * set. */
 static void load_state(struct event_state *st)
 {
     const struct command_def *seats = registry_find(st->service->registry, span_of("seats"));
@@ -81,6 +86,8 @@ static void load_state(struct event_state *st)
     service_submit(st->service, &st->request);
 }
 
+/* Returns true if a cached or loading state can serve a reader that needs `event` at `index` or
+ * later. `newest` requires a linearizable load in progress. */
 static bool can_reuse(const struct event_state *st, struct span event, uint64_t index, bool newest)
 {
     uint64_t from, reached;

@@ -26,6 +26,8 @@ static void put_beginning(struct buf *b, struct span argument, size_t keep, cons
     json_put_string(b, span_make(text, shown.len + 3));
 }
 
+/* Appends a request's arguments as the JSON member "words", masking secrets and truncating long
+ * values. */
 static void put_arguments(struct buf *b, const struct request *r)
 {
     json_put_key(b, "words");

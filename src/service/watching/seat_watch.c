@@ -81,11 +81,14 @@ bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
     return true;
 }
 
+/* Returns the hash bucket of the watches for `event`. An empty ID selects the watches of all
+ * events. */
 static struct watch **list_of_event(struct watching *w, struct span event)
 {
     return &w->lists[event.len == 0 ? LIST_ALL : hash64(event.data, event.len) % BUCKETS];
 }
 
+/* Returns the list that a watch of this kind belongs in. */
 static struct watch **list_of_feed(struct watching *w, int kind, struct span event)
 {
     switch (kind) {
@@ -103,6 +106,7 @@ static void link_watch(struct watch *w, struct watch **list)
 
 static void unlink_watch(struct watch *w) { LIST_UNLINK(w->list, w); }
 
+/* Creates and links a watch. Returns NULL if the event ID is too long or memory runs out. */
 static struct watch *add_watch(struct service *s, int kind, struct span event, void *arg)
 {
     struct watch *w = event.len <= ID_BYTES_MAX ? mem_zalloc(sizeof *w) : NULL;
@@ -187,6 +191,7 @@ void service_unwatch(struct watch *w)
     }
 }
 
+/* Frees the watches that were removed while callbacks were running. */
 static void free_dead(struct watching *all)
 {
     for (size_t i = 0; i < LISTS; i++) {
@@ -210,6 +215,7 @@ static void notify_watch(struct watch *w, struct span event, uint64_t index, str
     }
 }
 
+/* Calls every active watch in one list. The callbacks may remove watches. */
 static void notify_list(struct watching *all, size_t list, uint64_t index, struct span json)
 {
     bool outer = all->notifying;
@@ -283,6 +289,8 @@ static bool is_watched(struct service *s, struct span event)
     return s->watching->lists[LIST_ALL] != NULL;
 }
 
+/* Collects one seat change of the committed entry, and notes whether the list needs sorting by
+ * event. */
 static void on_change(void *arg, const struct change *c)
 {
     struct change_list *g = arg;
@@ -303,6 +311,7 @@ static void on_change(void *arg, const struct change *c)
     buf_put(g->all, &t, sizeof t);
 }
 
+/* Sorts seat changes by event, keeping their original order within each event. */
 static int by_event(const void *a, const void *b)
 {
     const struct seat_change *x = a, *y = b;
@@ -320,6 +329,7 @@ static bool in_chart(const struct chart *chart, const struct seat_change *t)
                                          : t->number < chart_seats(chart);
 }
 
+/* Appends a seat change to a change record, unless the chart no longer has that seat or area. */
 static void put_change(struct buf *record, const struct chart *chart, const struct seat_change *t)
 {
     bool area = (t->number & PLACE_AREA) != 0;
@@ -335,6 +345,7 @@ static void put_change(struct buf *record, const struct chart *chart, const stru
     }
 }
 
+/* Calls each watch in `list` that follows `event`. */
 static void notify_matching(struct watch *list, struct span event, uint64_t index, struct span json)
 {
     for (struct watch *w = list, *next; w != NULL; w = next) {
@@ -371,6 +382,7 @@ struct removal {
     uint64_t index;
 };
 
+/* Notifies watchers that an event was removed. */
 static void publish_removal(void *arg, const struct event *ev)
 {
     const struct removal *r = arg;
@@ -379,6 +391,8 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
+/* Publishes `count` seat changes of one event. A very large change that has no watcher resets the
+ * history instead. */
 static void publish_event_changes(struct service *s, uint64_t index, const struct seat_change *t,
                                   size_t count)
 {
