@@ -32,6 +32,7 @@ static const struct event *find_event_even_if_removed(const struct store *s, uin
     return ev != NULL ? &ev->pub : NULL;
 }
 
+/* Reports that `count` places at `p` changed their status, unless the count is 0. */
 static void report_change(struct change_feed *f, const struct place *p, uint32_t count, int from,
                           int to, const struct order *o)
 {
@@ -119,6 +120,7 @@ static void report_order(struct change_feed *f, const struct order *from, const 
     }
 }
 
+/* Returns true if two versions of an order have the same price, places, customer and metadata. */
 static bool same_details(const struct order *a, const struct order *b)
 {
     return a->price == b->price && a->places_count == b->places_count &&
@@ -146,6 +148,8 @@ static void report_details_changed(const struct change_feed *f, const struct ord
     }
 }
 
+/* Calls `cb` for each seat change of the oldest uncommitted group. `with_details` also reports
+ * orders that changed without a seat change. */
 static void report_group(struct store *s, bool with_details,
                          void (*cb)(void *arg, const struct change *c), void *arg)
 {

@@ -100,6 +100,7 @@ struct effect_window {
     struct buf scratch[WINDOW_EFFECTS];
 };
 
+/* Returns true if the log entry has effects left to decode. */
 static bool has_more(const struct effect_window *w)
 {
     return w->transactions > 0 || reader_left(&w->tx) > 0;
@@ -123,6 +124,7 @@ static int fill_window(struct effect_window *w, struct error *e)
     return rc;
 }
 
+/* Prefetches the memory that the decoded effects will use when they are applied. */
 static void prefetch_window(const struct store *s, const struct effect_window *w)
 {
     struct prefetch list;

@@ -12,6 +12,7 @@ static int fail_invariant(struct error *e, const char *invariant, const char *wh
     return error_set(e, ERR_CORRUPT, "%s: %s (%.*s)", invariant, what, SPAN_ARG(id));
 }
 
+/* Verifies that a live order's places exist, and that each of its seats refers back to it. */
 static int check_places(const struct store *s, uint32_t slot, const struct order *o,
                         struct error *e)
 {
@@ -63,6 +64,8 @@ int check_order(const struct store *s, uint32_t slot, struct error *e)
     return check_places(s, slot, o, e);
 }
 
+/* Verifies every order and the order counts, and adds the number of seats in live orders to
+ * `seats`. */
 static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
 {
     uint64_t live = 0, ended = 0, held = 0, untyped = 0;
@@ -95,6 +98,7 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
 
 /* ---- Customers and their counts ---- */
 
+/* Verifies a customer's list of orders, and adds its length to `listed`. */
 static int check_customer(const struct store *s, const struct customer *c, uint64_t *listed,
                           struct error *e)
 {
@@ -146,6 +150,8 @@ static bool count_in_pair(const struct store *s, struct customer_use *use, const
     return at != 0;
 }
 
+/* Recounts an order's places in `use`, by customer and by ticket type. Fails if the store has no
+ * counter for one of them. */
 static int count_in_pairs(const struct store *s, struct customer_use *use, const struct order *o,
                           struct error *e)
 {
@@ -193,6 +199,7 @@ static int check_pairs(const struct store *s, struct error *e)
     return rc;
 }
 
+/* Verifies every customer's list of orders and counts of places. */
 static int check_customers(const struct store *s, struct error *e)
 {
     uint64_t listed = 0;
@@ -258,6 +265,7 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
                : fail_invariant(e, "S3", "an event's list has the wrong tail", ev->pub.id);
 }
 
+/* Verifies an event's standing area counts against its orders and capacities. */
 static int check_areas(const struct store *s, const struct event_object *ev, struct error *e)
 {
     uint32_t n = chart_areas(ev->pub.chart);
@@ -314,6 +322,8 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
 
 /* ---- Digest ---- */
 
+/* Returns the digest contribution of a tree node. `kind` is the hash seed that identifies the
+ * node's type. */
 static uint64_t hash_node(const void *n, int kind)
 {
     switch (kind) {
@@ -323,6 +333,7 @@ static uint64_t hash_node(const void *n, int kind)
     }
 }
 
+/* Returns the sum of the digest contributions of all nodes in a tree. */
 static uint64_t sum_tree(const struct tree_node *root, int kind)
 {
     uint64_t sum = 0;

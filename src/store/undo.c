@@ -49,6 +49,8 @@ bool undo_reserve(struct store *s, size_t count)
     return true;
 }
 
+/* Applies (`forward`) or reverts the undo record of an order change. `first` is true when it is
+ * applied for the first time. */
 static void apply_order(struct store *s, const struct undo *u, bool forward, bool first)
 {
     struct order *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -62,6 +64,7 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
     }
 }
 
+/* Applies (`forward`) or reverts the undo record of a change to an event or one of its seats. */
 static void apply_event(struct store *s, const struct undo *u, bool forward)
 {
     struct event_object *ev = event_at(s, u->number);
@@ -212,6 +215,7 @@ void undo_down_to(struct store *s, size_t len)
 
 /* ---- Groups ---- */
 
+/* Doubles the ring buffer of uncommitted groups. */
 static void grow_groups(struct store *s)
 {
     unsigned cap = s->groups_cap == 0 ? 4 : s->groups_cap * 2;
@@ -258,6 +262,7 @@ void store_group_seal(struct store *s)
     s->group_open = false;
 }
 
+/* Reverts and removes the newest uncommitted group, restoring the store's time and index. */
 static void undo_newest_group(struct store *s)
 {
     struct undo_group *g = group_newest(s);

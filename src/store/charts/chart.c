@@ -38,6 +38,7 @@ uint32_t chart_categories(const struct chart *c) { return c->categories_count; }
 uint32_t chart_areas(const struct chart *c) { return c->areas_count; }
 uint32_t chart_tables(const struct chart *c) { return c->tables_count; }
 
+/* Returns element `i` of an encoded array of 32-bit floats. */
 static float f32_at(const uint8_t *p, uint32_t i)
 {
     uint32_t bits = chart_u32(p, i);
@@ -176,6 +177,7 @@ static int replace_code(struct error *e, int rc, int from, int to)
     return code;
 }
 
+/* Allocates memory, and adds it to the chart's reported size. */
 static void *counted_alloc(struct chart *c, size_t bytes)
 {
     c->bytes += bytes;
@@ -194,6 +196,7 @@ static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *o
     return true;
 }
 
+/* Decodes `count` section, category or table names into a new array. */
 static int read_names(struct chart *c, struct reader *r, uint32_t count, bool may_be_empty,
                       struct span **out, struct error *e)
 {
@@ -210,6 +213,7 @@ static int read_names(struct chart *c, struct reader *r, uint32_t count, bool ma
     return 0;
 }
 
+/* Decodes a chart's rows, and checks that they add up to its number of seats. */
 static int read_rows(struct chart *c, struct reader *r, struct error *e)
 {
     c->rows = counted_alloc(c, sizeof *c->rows * c->rows_count);
@@ -262,6 +266,7 @@ static int init_names(struct chart *c, struct chart_names *n, const uint8_t *len
     return 0;
 }
 
+/* Builds the hash index `ix` over the non-empty names. `what` describes them in error messages. */
 static int index_names(struct chart *c, struct chart_index *ix, const struct chart_names *n,
                        const char *what, struct error *e)
 {
@@ -325,6 +330,8 @@ static int check_names(struct chart *c, struct error *e)
     return 0;
 }
 
+/* Validates the seats' attributes and the category names, and builds the index from seat numbers to
+ * rows. */
 static int check_seats(struct chart *c, struct error *e)
 {
     for (uint32_t i = 0; i < c->seats; i++) {
@@ -355,6 +362,7 @@ static int check_seats(struct chart *c, struct error *e)
     return 0;
 }
 
+/* Decodes a chart's standing areas, with their categories, capacities and names. */
 static int read_areas(struct chart *c, struct reader *r, struct error *e)
 {
     c->areas = counted_alloc(c, sizeof *c->areas * c->areas_count);
@@ -415,6 +423,7 @@ static int read_seats(struct chart *c, struct reader *r, unsigned has, struct er
     return r->failed || reader_left(r) != 0 ? fail_corrupt(e, "wrong length") : 0;
 }
 
+/* Decodes and validates c->encoded, and builds the chart's lookup structures. */
 static int decode_parts(struct chart *c, struct error *e)
 {
     struct reader r;

@@ -62,12 +62,14 @@ static int64_t fail_no_memory(struct error *e)
     return -1;
 }
 
+/* Returns a view of a name set in the form that the chart's hash index uses. */
 static struct chart_names set_names(const struct name_set *s)
 {
     return (struct chart_names){ (const char *)s->pool.data, s->lens.data,
                                  (uint32_t *)(void *)s->marks.data, (uint32_t)s->lens.len };
 }
 
+/* Returns the position of exactly this name in a name set, or -1. */
 static int64_t set_find(const struct name_set *s, struct span name)
 {
     if (s->present == 0) {
@@ -131,6 +133,7 @@ static bool set_add(struct name_set *s, struct span name, const char *what, stru
     return ok;
 }
 
+/* Removes `name`, which must be the newest one, from a name set. */
 static void set_drop_last(struct name_set *s, struct span name)
 {
     s->lens.len--;
@@ -174,6 +177,7 @@ void chart_builder_free(struct chart_builder *b)
     mem_free(b);
 }
 
+/* Sets the error "WHAT NAME: WHY", and returns -1. */
 static int64_t reject_item(struct error *e, const char *what, struct span name, const char *why)
 {
     (void)error_set(e, ERR_BADARG, "%s %.*s: %s", what, (int)(name.len > 80 ? 80 : name.len),
@@ -181,6 +185,8 @@ static int64_t reject_item(struct error *e, const char *what, struct span name, 
     return -1;
 }
 
+/* Validates a name and appends it to `list`, which may hold `max` names. Returns its number, or -1
+ * with an error. */
 static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct span name,
                         bool may_be_empty, const char *what, struct error *e)
 {
@@ -364,6 +370,7 @@ static void encode_rows(struct chart_builder *b, struct buf *out)
     }
 }
 
+/* Appends the buffer `in` to `out`, and passes on its failure flag. */
 static void put_all(struct buf *out, const struct buf *in)
 {
     buf_put(out, in->data, in->len);

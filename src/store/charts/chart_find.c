@@ -36,6 +36,7 @@ uint64_t chart_hash(struct span name)
     return hash64(folded, name.len);
 }
 
+/* Returns the slot at which probing for `hash` starts. */
 static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 {
     return (uint32_t)(((hash >> 32) * ix->size) >> 32);

@@ -3,6 +3,7 @@
  * unchanged. */
 #include "store/effects/effects_impl.h"
 
+/* Applies EFFECT_EMIT, which only carries a notification in the log and changes no state. */
 static int do_emit(struct store *s, const struct effect *f, struct error *e)
 {
     (void)s;

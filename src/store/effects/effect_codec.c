@@ -132,6 +132,8 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
     return m.type >= T_U64 && m.type <= T_I64 ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
+/* Encodes an effect's places, after a header with their count and whether they have prices and
+ * ticket types. */
 static void put_places(const struct effect *f, struct buf *out)
 {
     uint64_t types = f->types != NULL ? TYPES_TEXT : TYPES_NONE;
@@ -162,6 +164,7 @@ static void put_places(const struct effect *f, struct buf *out)
     }
 }
 
+/* Encodes the effect field that `m` describes. */
 static void put_member(const struct effect *f, struct member_layout m, struct buf *out)
 {
     const void *at = (const char *)f + m.offset;
@@ -193,6 +196,7 @@ void effect_encode(const struct effect *f, struct buf *out)
 
 /* ---- Decoding ---- */
 
+/* Reads a varint, and marks the reader as failed if it exceeds `max`. */
 static uint64_t get_at_most(struct reader *r, uint64_t max)
 {
     uint64_t v = reader_varint(r);
@@ -202,6 +206,7 @@ static uint64_t get_at_most(struct reader *r, uint64_t max)
     return v;
 }
 
+/* Decodes one place without its ticket type. `prices` is true if the places have prices. */
 static void get_place(struct reader *r, struct place *p, bool prices)
 {
     p->event = (uint32_t)get_at_most(r, UINT32_MAX);
@@ -213,6 +218,8 @@ static void get_place(struct reader *r, struct place *p, bool prices)
     p->type = 0;
 }
 
+/* Decodes an effect's places into `scratch`. A malformed or non-canonical encoding marks the reader
+ * as failed. */
 static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
 {
     uint64_t head = reader_varint(r);
@@ -251,6 +258,7 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
     f->places_count = (uint32_t)count;
 }
 
+/* Decodes the effect field that `m` describes. Places are stored in `scratch`. */
 static void get_member(struct reader *r, struct effect *f, struct member_layout m,
                        struct buf *scratch)
 {

@@ -67,6 +67,7 @@ int do_kv_set(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Results ---- */
 
+/* Removes the `count` oldest request results, as a change that can be undone. */
 static int drop_results(struct store *s, uint32_t count, struct error *e)
 {
     if (count == 0) {
@@ -79,6 +80,8 @@ static int drop_results(struct store *s, uint32_t count, struct error *e)
     return 0;
 }
 
+/* Makes reference `i` of a request result point to the order `id`, or to none if that order does
+ * not exist. */
 static void set_result_order(const struct store *s, struct result_entry *r, int i, struct span id)
 {
     r->slot[i] = id.len > 0 ? order_find(s, id) : 0;

@@ -242,6 +242,8 @@ static int copy_areas_to_chart(const struct event_object *ev, const struct chart
     return 0;
 }
 
+/* Replaces the order in `slot` with a version whose places at `event` have the new chart's
+ * numbers. */
 static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
                           const struct chart_move *move, struct error *e)
 {
@@ -426,6 +428,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Blocking and unblocking seats ---- */
 
+/* Checks that `p` is an existing seat and not a standing area, and gets its event. */
 static int find_seat(const struct store *s, const struct place *p, struct event_object **ev,
                      struct error *e)
 {
@@ -444,6 +447,7 @@ static int find_seat(const struct store *s, const struct place *p, struct event_
     return 0;
 }
 
+/* Sets a seat's state word, as a change that can be undone, and marks its event as changed. */
 static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word,
                        struct error *e)
 {

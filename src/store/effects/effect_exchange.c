@@ -113,6 +113,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     return rc;
 }
 
+/* Stamps an order version with the current time and the policy information of the exchange
+ * effect. */
 static void mark_exchanged(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);

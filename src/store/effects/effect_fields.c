@@ -78,6 +78,8 @@ struct ticket_list {
     uint16_t partner[ORDER_SEATS_MAX];
 };
 
+/* Expands an order's places into one entry per ticket, none of which is matched with another ticket
+ * yet. */
 static void list_tickets(const struct order *o, struct ticket_list *out)
 {
     out->count = 0;
@@ -92,6 +94,7 @@ static void list_tickets(const struct order *o, struct ticket_list *out)
 /* How similar the places of two tickets must be for them to be paired, from strict to loose. */
 enum likeness { SAME_PLACE_AND_TYPE, SAME_PLACE, SAME_TYPE, ANY_PLACE };
 
+/* Returns true if two places agree in the properties that `likeness` names. */
 static bool are_alike(const struct place *a, const struct place *b, enum likeness likeness)
 {
     bool place = a->event == b->event && a->number == b->number, type = a->type == b->type;
@@ -120,6 +123,7 @@ static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum 
     }
 }
 
+/* Returns true if the order has the field `tag`, and that field has one row per ticket. */
 static bool is_per_ticket(const struct order *o, unsigned tag)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -127,6 +131,7 @@ static bool is_per_ticket(const struct order *o, unsigned tag)
            order_fields_find(order_fields(o), tag).len > 0;
 }
 
+/* Returns true if the order has any field with one row per ticket. */
 static bool has_ticket_rows(const struct order *o)
 {
     bool found = false;

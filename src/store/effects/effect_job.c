@@ -186,6 +186,7 @@ static int change_jobs(struct store *s, const struct effect *f, struct job_queue
     return rc;
 }
 
+/* Stores the key of the first entry that a scan visits in the span `arg`, and stops the scan. */
 static bool take_first_key(void *arg, const struct kv *entry)
 {
     *(struct span *)arg = entry->key;

@@ -32,6 +32,8 @@ static void add_to_totals(struct ledger *l, const struct ledger_line *line)
     buf_put(&l->totals, line, sizeof *line);
 }
 
+/* Adds an order's current tickets to the ledger's scratch totals by event, category and ticket
+ * type. */
 static void add_booked_places(struct store *s, const struct order *o)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -164,6 +166,8 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
     return 0;
 }
 
+/* Fills in a ledger entry's kind, amount, method and reference from the effect, and the payment
+ * that it belongs to. */
 static void set_money(const struct effect *f, enum ledger_kind kind, struct ledger_entry *entry)
 {
     entry->kind = kind;

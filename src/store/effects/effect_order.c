@@ -35,6 +35,7 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
     return 0;
 }
 
+/* Marks each event at which the order has places as changed. `o` may be NULL. */
 static int mark_events_changed(struct store *s, const struct order *o, struct error *e)
 {
     int rc = 0;
@@ -46,6 +47,8 @@ static int mark_events_changed(struct store *s, const struct order *o, struct er
     return rc;
 }
 
+/* Returns true if replacing one order version with the other may change any seat. Either may be
+ * NULL. */
 static bool seats_differ(const struct order *a, const struct order *b)
 {
     if (a == NULL || b == NULL) {
@@ -273,6 +276,7 @@ int do_extend(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
+/* Checks that an order may end with the status `code`. */
 static int check_finish(const struct order *o, int code, struct error *e)
 {
     struct span id = order_id(o);

@@ -3,6 +3,8 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
+/* Sets an order version's status, times, price and policy from EFFECT_TAKE. An expiry time makes it
+ * a hold. */
 static void set_take_fields(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);
@@ -15,6 +17,7 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->booked_ms = order_typed(o) && f->until_ms == 0 ? s->time_ms : 0;
 }
 
+/* Creates the new order of an EFFECT_TAKE with the validated places `p`. */
 static int create_order(struct store *s, const struct effect *f, const struct effect_places *p,
                         struct error *e)
 {
@@ -39,6 +42,8 @@ static int create_order(struct store *s, const struct effect *f, const struct ef
     return change_order(s, slot, o, e);
 }
 
+/* Returns true if `p` lists exactly the order's places in the same order, ignoring prices and
+ * ticket types. */
 static bool same_seats(const struct effect_places *p, const struct order *o)
 {
     bool same = p->count == o->places_count;

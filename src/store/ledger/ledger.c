@@ -27,6 +27,7 @@ static struct ledger_page *page_of(const struct store *s, uint32_t serial)
 
 static uint32_t position_in_page(uint32_t serial) { return (serial - 1) % PAGE_ENTRIES; }
 
+/* Returns the byte offset of the entry at `position` in a ledger page. */
 static uint32_t start_of(const struct ledger_page *page, uint32_t position)
 {
     return position > 0 ? page->end[position - 1] : 0;
@@ -124,12 +125,14 @@ struct span ledger_bytes(const struct store *s, uint32_t serial)
     return (struct span){ page->data + start, page->end[position] - start };
 }
 
+/* Returns a ledger entry's contribution to the store's digest. */
 static uint64_t entry_hash(const struct store *s, uint32_t serial)
 {
     struct span bytes = ledger_bytes(s, serial);
     return hash_mix(hash64(bytes.data, bytes.len), serial + ((uint64_t)SEED_LEDGER << 56));
 }
 
+/* Sets or clears an entry's bit in the index of owed refunds. */
 static void set_owing(struct store *s, uint32_t serial, bool owing)
 {
     uint32_t position = position_in_page(serial);

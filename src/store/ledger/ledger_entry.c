@@ -25,6 +25,7 @@ const char *ledger_kind_name(enum ledger_kind kind)
  * once and then write without checks. */
 #define VARINT_BYTES_MAX ((size_t)10)
 
+/* Writes a varint, and returns the position after it. */
 static uint8_t *put_number(uint8_t *to, uint64_t v)
 {
     for (; v >= 0x80; v >>= 7) {
@@ -34,11 +35,13 @@ static uint8_t *put_number(uint8_t *to, uint64_t v)
     return to + 1;
 }
 
+/* Writes a zigzag-encoded varint, and returns the position after it. */
 static uint8_t *put_signed(uint8_t *to, int64_t v)
 {
     return put_number(to, (uint64_t)v << 1 ^ (v < 0 ? UINT64_MAX : 0));
 }
 
+/* Writes a length-prefixed string, and returns the position after it. */
 static inline uint8_t *put_text(uint8_t *to, struct span text)
 {
     to = put_number(to, text.len);
@@ -92,6 +95,7 @@ void ledger_encode_line(const struct ledger_line *line, struct span event, struc
     out->len = (size_t)(to - out->data);
 }
 
+/* Reads a varint. If it exceeds `max`, marks the reader as failed and returns 0. */
 static uint64_t read_at_most(struct reader *r, uint64_t max)
 {
     uint64_t value = reader_varint(r);

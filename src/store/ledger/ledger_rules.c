@@ -132,6 +132,8 @@ static int fail_entry(struct error *e, const char *invariant, uint32_t serial, c
     return error_set(e, ERR_CORRUPT, "invariant %s: ledger entry %u: %s", invariant, serial, what);
 }
 
+/* Returns true if all of an entry's sale lines can be decoded and their amounts are within the
+ * limits. */
 static bool lines_are_valid(struct ledger_entry entry)
 {
     struct ledger_line line;
@@ -143,6 +145,7 @@ static bool lines_are_valid(struct ledger_entry entry)
     return valid && entry.lines.len == 0;
 }
 
+/* Verifies one stored ledger entry against the invariants in ledger.h. */
 static int check_entry(const struct store *s, uint32_t serial, struct error *e)
 {
     struct ledger_entry entry, other;

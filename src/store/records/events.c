@@ -18,6 +18,7 @@
 
 static uint64_t id_hash(struct span id) { return hash64(id.data, id.len); }
 
+/* Returns the hash of the ID of event number `n`, for the hash table of the store `arg`. */
 static uint64_t event_hash_of(const void *arg, uint32_t n)
 {
     return id_hash(event_at(arg, n)->pub.id);
@@ -198,6 +199,7 @@ static void publish_body(struct event_object *ev)
     ev->pub.currency = span_make(ev->pub.ruleset.data + b->ruleset_len, b->currency_len);
 }
 
+/* Returns the digest contribution of an event's ID, chart and settings. */
 static uint64_t body_hash(const struct event_object *ev)
 {
     const struct body *b = ev->body;

@@ -31,6 +31,7 @@ static const uint8_t digit_values[256] = {
     ['P'] = 23, 24, 25, 26, 27, ['V'] = 28, 29, 30,         31, 32,
 };
 
+/* Writes `value` as `count` base-32 digits, most significant first. */
 static void put_digits(char *out, size_t count, uint64_t value)
 {
     for (; count > 0; value >>= 5) {
@@ -38,6 +39,7 @@ static void put_digits(char *out, size_t count, uint64_t value)
     }
 }
 
+/* Returns the value of `count` base-32 digits, which must be valid. */
 static uint64_t read_digits(const char *text, size_t count)
 {
     uint64_t value = 0;
@@ -395,6 +397,8 @@ static const char *queue_state(const struct queue_listing *l, const struct job_q
     return q->counts[JOB_FAILING] + q->counts[JOB_DEAD] > 0 ? "failing" : "ok";
 }
 
+/* Appends a job queue's state, counts and an error of a failed job as a JSON object. Returns true
+ * to continue the listing. */
 static bool put_queue_json(void *arg, const struct job_queue *q)
 {
     const struct queue_listing *l = arg;

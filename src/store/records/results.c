@@ -33,6 +33,7 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
 
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
 
+/* Converts a result's number in the hash table to its position in the ring. */
 static uint64_t position_of(const struct store *s, uint32_t n)
 {
     return s->results.keep + ((n - 1 - (uint32_t)s->results.keep) & NUMBER_MASK);
@@ -43,11 +44,13 @@ static uint64_t key_hash(const struct result_entry *r)
     return (uint64_t)r->key[1] << 32 | r->key[0];
 }
 
+/* Returns the key hash of result number `n`, for the hash table of the store `arg`. */
 static uint64_t result_hash_of(const void *arg, uint32_t n)
 {
     return key_hash(result_at(arg, position_of(arg, n)));
 }
 
+/* Returns the field that links result number `n` in the hash table's overflow chain. */
 static uint32_t *result_chain(const void *arg, uint32_t n)
 {
     return &result_at(arg, position_of(arg, n))->chain;
@@ -66,6 +69,7 @@ void results_close(struct store *s)
     slab_free(&s->slab, s->results.pages, sizeof(void *) * s->results.pages_cap);
 }
 
+/* Doubles the array of pages of the result ring. Returns false if memory runs out. */
 static bool grow_directory(struct store *s)
 {
     struct ring *r = &s->results;
@@ -138,6 +142,7 @@ struct result_entry *result_push(struct store *s)
     return r;
 }
 
+/* Adds the result at ring position `at` to the hash table and the digest. */
 static void add_to_table(struct store *s, uint64_t at)
 {
     struct result_entry *r = result_at(s, at);
@@ -145,6 +150,7 @@ static void add_to_table(struct store *s, uint64_t at)
     table_insert(&s->result_table, key_hash(r), number_of(at));
 }
 
+/* Removes the result at ring position `at` from the hash table and the digest. */
 static void remove_from_table(struct store *s, uint64_t at)
 {
     struct result_entry *r = result_at(s, at);
@@ -202,6 +208,8 @@ uint64_t result_index(const struct result_entry *r)
 
 /* ---- Reading ---- */
 
+/* Returns the ID of the order that a result refers to, or an empty span if it has none or the order
+ * was deleted. */
 static struct span result_order_id(const struct store *s, uint32_t slot, uint32_t serial)
 {
     if (slot == 0) {

@@ -218,6 +218,7 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
 
 /* ---- Reading ---- */
 
+/* Returns the private event object whose first member is the public `ev`. */
 static const struct event_object *object_of(const struct event *ev)
 {
     return (const struct event_object *)(const void *)ev;

@@ -138,6 +138,7 @@ void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
     }
 }
 
+/* Reads a varint, and marks the reader as failed if it does not fit in 32 bits. */
 static uint32_t get_u32(struct reader *r)
 {
     uint64_t v = reader_varint(r);

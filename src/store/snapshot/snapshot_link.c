@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
 
+/* Adds the chart in l->blob to the store. `head` holds its ID. */
 static int load_chart(struct store_loader *l, struct reader *head, struct error *e)
 {
     struct store *s = l->store;
@@ -30,6 +31,7 @@ static int load_chart(struct store_loader *l, struct reader *head, struct error 
     return 0;
 }
 
+/* Adds the policy in l->blob to the store. `head` holds its version, time, author and hash. */
 static int load_policy(struct store_loader *l, struct reader *head, struct error *e)
 {
     struct store *s = l->store;
@@ -60,6 +62,7 @@ int loader_add_blob(struct store_loader *l, struct error *e)
 
 /* ---- Events ---- */
 
+/* Validates an event from the snapshot, and adds it to the store. */
 static int link_event(struct store_loader *l, const struct event_item *it, struct error *e)
 {
     struct store *s = l->store;
@@ -98,6 +101,7 @@ static int compare_numbers(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
+/* Adds the staged events to the store, in the order of their numbers. */
 static int link_events(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -127,6 +131,7 @@ static int link_events(struct store_loader *l, struct error *e)
     return rc;
 }
 
+/* Applies the staged blocked seats to their events. */
 static int link_blocked(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -150,6 +155,8 @@ static int link_blocked(struct store_loader *l, struct error *e)
 
 /* ---- Orders ---- */
 
+/* Returns true if an order's places refer to valid event numbers, seats and ticket types. An event
+ * may have been removed. */
 static bool places_are_valid(const struct store_loader *l, const struct order *o)
 {
     const struct store *s = l->store;
@@ -168,6 +175,7 @@ static bool places_are_valid(const struct store_loader *l, const struct order *o
     return true;
 }
 
+/* Validates a staged order, and moves it into the store with its original serial. */
 static int link_order(struct store_loader *l, struct staged_order *staged, struct error *e)
 {
     struct store *s = l->store;
@@ -229,6 +237,7 @@ static void link_results(struct store_loader *l)
     }
 }
 
+/* Sorts the staged orders by serial, which is their order of creation. */
 static void sort_orders(struct store_loader *l)
 {
     bool sorted = true; /* The orders are already sorted unless slots were reused. */

@@ -49,6 +49,7 @@ void store_load_abort(struct store_loader *l)
 
 /* ---- Items ---- */
 
+/* Decodes an interned name, and adds it to the store. */
 static int load_name(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -65,6 +66,7 @@ static int load_name(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
+/* Decodes a cluster record, and adds it to the store. */
 static int load_record(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -81,6 +83,7 @@ static int load_record(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
+/* Decodes a key-value entry, and adds it to the store. */
 static int load_kv(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -97,6 +100,7 @@ static int load_kv(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
+/* Decodes a stored request result, and adds it to the store. */
 static int load_result(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -122,6 +126,7 @@ static int stage_bytes(struct buf *to, const struct reader *before, const struct
     return to->failed ? no_memory(e) : 0;
 }
 
+/* Checks an event's encoding, and stages it until its chart has been loaded. */
 static int load_event(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct event_item item;
@@ -132,6 +137,7 @@ static int load_event(struct store_loader *l, struct reader *r, struct error *e)
     return stage_bytes(&l->events, &before, r, e);
 }
 
+/* Checks the encoding of a list of blocked seats, and stages it until its event has been loaded. */
 static int load_blocked(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct reader before = *r;
@@ -147,6 +153,7 @@ static int load_blocked(struct store_loader *l, struct reader *r, struct error *
                      : stage_bytes(&l->blocked, &before, r, e);
 }
 
+/* Takes ownership of a decoded order, and keeps it until the events have been loaded. */
 static int stage_order(struct store_loader *l, struct order *o, uint64_t serial, struct error *e)
 {
     if (l->orders_len == l->orders_cap) {
@@ -163,6 +170,7 @@ static int stage_order(struct store_loader *l, struct order *o, uint64_t serial,
     return 0;
 }
 
+/* Decodes and validates an order, and stages it until the events have been loaded. */
 static int load_order(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -201,6 +209,7 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     return stage_order(l, o, item.serial, e);
 }
 
+/* Loads each object in a BLOCK_ITEMS block. */
 static int load_items(struct store_loader *l, struct reader *r, struct error *e)
 {
     int rc = 0;
@@ -224,6 +233,7 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
 
 /* ---- Blocks ---- */
 
+/* Starts a chart or a policy, whose bytes follow in BLOCK_DATA blocks. */
 static int load_blob(struct store_loader *l, struct reader *r, struct error *e)
 {
     uint8_t kind = reader_u8(r);
@@ -239,6 +249,7 @@ static int load_blob(struct store_loader *l, struct reader *r, struct error *e)
     return l->blob_head.failed ? no_memory(e) : 0;
 }
 
+/* Appends a BLOCK_DATA block to the chart or policy that is being loaded. */
 static int load_data(struct store_loader *l, struct reader *r, struct error *e)
 {
     size_t len = reader_left(r);
@@ -249,6 +260,7 @@ static int load_data(struct store_loader *l, struct reader *r, struct error *e)
     return l->blob.failed ? no_memory(e) : 0;
 }
 
+/* Adds the chart or policy that is being loaded to the store, once all its bytes have arrived. */
 static int finish_blob(struct store_loader *l, struct error *e)
 {
     if (!l->blob_open || l->blob.len < l->blob_bytes) {
@@ -259,6 +271,7 @@ static int finish_blob(struct store_loader *l, struct error *e)
     return loader_add_blob(l, e);
 }
 
+/* Loads the snapshot's first block, which has the store's time and log index. */
 static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
 {
     if (!meta_get(r, &l->meta)) {
@@ -270,6 +283,7 @@ static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
+/* Checks the object counts in the snapshot's last block against the objects that were loaded. */
 static int load_counts(struct store_loader *l, struct reader *r, struct error *e)
 {
     int kinds = item_kinds_counted(l->counts);
@@ -284,6 +298,7 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
+/* Dispatches a block of the snapshot by its type, and checks that it is in a valid position. */
 static int load_block(struct store_loader *l, uint8_t type, struct reader *r, struct error *e)
 {
     if (l->ended || (type == BLOCK_META) == l->meta_seen) {

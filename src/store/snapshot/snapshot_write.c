@@ -80,6 +80,7 @@ struct snapshot {
 
 /* ---- Blocks ---- */
 
+/* Appends a block to the output, with a checksum that is chained to the previous block's. */
 static void put_block(struct snapshot *n, enum block_type type, const void *data, size_t len)
 {
     size_t start = n->sealed.len;
@@ -95,6 +96,7 @@ static void put_block(struct snapshot *n, enum block_type type, const void *data
     n->failed |= n->sealed.failed;
 }
 
+/* Moves the buffered objects, if any, to the output as one block. */
 static void seal_items(struct snapshot *n)
 {
     n->failed |= n->items.failed;
@@ -104,6 +106,7 @@ static void seal_items(struct snapshot *n)
     buf_clear(&n->items);
 }
 
+/* Counts an object that was just buffered, and ends the block if it is full. */
 static void item_done(struct snapshot *n, enum item_kind kind)
 {
     n->counts[kind]++;
@@ -114,11 +117,13 @@ static void item_done(struct snapshot *n, enum item_kind kind)
 
 /* ---- The write barrier ---- */
 
+/* Returns true if the snapshot has already handled this order slot. */
 static bool is_written(const struct snapshot *n, uint32_t slot)
 {
     return (n->written[slot / 64] >> (slot % 64) & 1) != 0;
 }
 
+/* Writes the order in `slot`, if there is one, and marks the slot as handled. */
 static void write_order(struct snapshot *n, uint32_t slot)
 {
     const struct order_record *r = record_at(n->store, slot);
@@ -233,6 +238,7 @@ static void write_in_flight_objects(struct store *s)
     }
 }
 
+/* Writes all cluster records to the snapshot. */
 static void write_records(struct snapshot *n)
 {
     for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, true); b != NULL;
@@ -318,6 +324,7 @@ uint64_t store_snapshot_index(const struct snapshot *n) { return n->meta.index; 
 
 /* ---- Steps ---- */
 
+/* Writes the next few interned names, and moves to the next phase after the last. */
 static void step_names(struct snapshot *n)
 {
     for (int i = 0; i < STEP_NAMES && n->name < n->names_end; i++) {
@@ -342,6 +349,7 @@ static bool step_blob(struct snapshot *n, struct span bytes)
     return !n->blob_open;
 }
 
+/* Writes and frees the header of a chart or a policy, whose bytes follow in later blocks. */
 static void open_blob(struct snapshot *n, struct buf *head)
 {
     n->failed |= head->failed;
@@ -353,6 +361,7 @@ static void open_blob(struct snapshot *n, struct buf *head)
     n->blob_open = true;
 }
 
+/* Writes the next piece of the current chart, and moves to the next phase after the last chart. */
 static void step_charts(struct snapshot *n)
 {
     if (n->chart == n->charts_len) {
@@ -374,6 +383,8 @@ static void step_charts(struct snapshot *n)
     }
 }
 
+/* Writes the next piece of the current policy, and moves to the next phase after the last
+ * policy. */
 static void step_policies(struct snapshot *n)
 {
     if (n->policy == n->policies_len) {
@@ -397,6 +408,8 @@ static void step_policies(struct snapshot *n)
     }
 }
 
+/* Writes the next few unwritten events and their blocked seats, and moves to the next phase after
+ * the last. */
 static void step_events(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -418,6 +431,7 @@ static void step_events(struct snapshot *n)
     }
 }
 
+/* Writes the next few unwritten orders, and moves to the next phase after the last. */
 static void step_orders(struct snapshot *n)
 {
     for (int i = 0, work = 0; i < STEP_SLOTS && work < STEP_ORDERS; i++) {
@@ -433,6 +447,7 @@ static void step_orders(struct snapshot *n)
     }
 }
 
+/* Writes the next few unwritten key-value entries, and moves to the next phase after the last. */
 static void step_kv(struct snapshot *n)
 {
     for (int i = 0; i < STEP_KV; i++) {
@@ -447,6 +462,7 @@ static void step_kv(struct snapshot *n)
     }
 }
 
+/* Writes the next few request results, and moves to the next phase after the last. */
 static void step_results(struct snapshot *n)
 {
     for (int i = 0; i < STEP_RESULTS; i++) {
@@ -461,6 +477,7 @@ static void step_results(struct snapshot *n)
     }
 }
 
+/* Writes the next few ledger entries, and moves to the next phase after the last. */
 static void step_ledger(struct snapshot *n)
 {
     for (int i = 0; i < STEP_LEDGER && n->ledger_written < n->ledger_end; i++) {
@@ -473,6 +490,7 @@ static void step_ledger(struct snapshot *n)
     }
 }
 
+/* Writes the final block, which has the number of objects of each kind. */
 static void step_end(struct snapshot *n)
 {
     struct buf counts = BUF_INIT;
@@ -488,6 +506,7 @@ static void step_end(struct snapshot *n)
     n->phase++;
 }
 
+/* Does a bounded amount of work for the snapshot's current phase. */
 static void write_step(struct snapshot *n)
 {
     switch (n->phase) {

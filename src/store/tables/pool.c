@@ -9,6 +9,7 @@
 /* Numbers have 30 bits, because a seat stores its order's number and 2 status bits in one word. */
 #define POOL_NUMBER_MAX ((1u << 30) - 1)
 
+/* Returns the free-list link of element `n`, which is its last 4 bytes. */
 static uint32_t *link_of(const struct pool *p, uint32_t n)
 {
     return (uint32_t *)(void *)((uint8_t *)pool_at(p, n) + p->size - sizeof(uint32_t));
@@ -32,6 +33,7 @@ void pool_close(struct pool *p)
     p->pages_len = p->pages_cap = 0;
 }
 
+/* Adds a page of zeroed elements to the pool. Returns false if memory runs out. */
 static bool add_page(struct pool *p)
 {
     if (p->pages_len == p->pages_cap) {

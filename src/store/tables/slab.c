@@ -32,6 +32,7 @@ static size_t class_of(size_t bytes)
     return bytes == 0 ? 1 : (bytes + SLAB_STEP - 1) / SLAB_STEP;
 }
 
+/* Allocates from the heap instead of a size class, and counts the bytes in the slab's total. */
 static void *alloc_direct(struct slab *m, size_t bytes)
 {
     void *p = mem_alloc(bytes);

@@ -50,6 +50,7 @@ static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
     return bucket_at(t, b - (b >= t->buckets) * m);
 }
 
+/* Adds a page of empty buckets to the table. Returns false if memory runs out. */
 static bool add_page(struct table *t)
 {
     if (t->pages_len == t->pages_cap) {
@@ -147,6 +148,7 @@ void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list)
 
 /* ---- Inserting and removing ---- */
 
+/* Stores element `n` in a slot of the bucket, or in its overflow chain if the slots are full. */
 static void put_element(const struct table *t, struct table_bucket *b, uint32_t n, uint32_t hash)
 {
     if (b->used < BUCKET_SLOTS) {
@@ -210,6 +212,7 @@ void table_insert(struct table *t, uint64_t hash, uint32_t n)
     }
 }
 
+/* Removes element `n` from a bucket's overflow chain, which must contain it. */
 static void remove_chained(const struct table *t, struct table_bucket *b, uint32_t n)
 {
     uint32_t *at = &b->chain;

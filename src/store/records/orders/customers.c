@@ -14,12 +14,14 @@
 
 static uint64_t pair_key(uint32_t event, uint32_t customer) { return hash_mix(event, customer); }
 
+/* Returns the hash of (event, customer) pair number `n`, for the hash table of the store `arg`. */
 static uint64_t pair_hash_of(const void *arg, uint32_t n)
 {
     const struct pair *p = pool_at(&((const struct store *)arg)->pairs, n);
     return pair_key(p->event, p->customer);
 }
 
+/* Returns the field that links pair number `n` in the hash table's overflow chain. */
 static uint32_t *pair_chain(const void *arg, uint32_t n)
 {
     return &((struct pair *)pool_at(&((const struct store *)arg)->pairs, n))->chain;
@@ -43,6 +45,7 @@ bool customers_init(struct store *s)
                       s);
 }
 
+/* Returns the customer with this ID, whose hash the caller has computed, or NULL. */
 static struct customer *find_hashed(const struct store *s, struct span id, uint64_t hash)
 {
     struct table_search q = table_search(&s->customer_table, hash);
@@ -121,6 +124,7 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
+/* Returns the held and booked counts that are stored for an (event, customer) pair, or zeros. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);

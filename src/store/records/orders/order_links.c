@@ -21,6 +21,7 @@ struct list {
     enum { LIST_OF_EVENT, LIST_OF_CUSTOMER, LIST_OF_ALL } kind;
 };
 
+/* Returns the field of an order record that links to the next order in the list `l`. */
 static uint32_t *next_link(const struct list *l, struct order_record *r)
 {
     if (l->kind == LIST_OF_ALL) {
@@ -29,6 +30,7 @@ static uint32_t *next_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_next : &r->customer_next;
 }
 
+/* Returns the field of an order record that links to the previous order in the list `l`. */
 static uint32_t *previous_link(const struct list *l, struct order_record *r)
 {
     if (l->kind == LIST_OF_ALL) {
@@ -37,6 +39,8 @@ static uint32_t *previous_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_prev : &r->customer_prev;
 }
 
+/* Returns the list of orders of the event of the order's first place. Its ends are NULL if there is
+ * no such event. */
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
@@ -209,6 +213,7 @@ void lists_remove(struct store *s, uint32_t slot, const struct order *o)
     update_extra_arrays(s, slot, o, false);
 }
 
+/* Returns the event number of an order's first place, or 0 if it has no places. */
 static uint32_t first_event(const struct order *o)
 {
     return o->places_count > 0 ? o->places[0].event : 0;

@@ -43,6 +43,7 @@ struct parsed_row {
     struct buf texts[ORDER_COLUMNS_MAX];
 };
 
+/* Sets a text column of a row to a copy of `text`. */
 static void set_text(struct parsed_row *p, unsigned column, struct span text)
 {
     buf_clear(&p->texts[column]);

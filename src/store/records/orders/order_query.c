@@ -22,6 +22,8 @@ static bool is_at_event(const struct order *o, uint32_t number)
     return false;
 }
 
+/* Returns true if an order matches the filter. Status -2 selects held and booked orders, and -1
+ * selects all. */
 static bool is_order_wanted(const struct order_filter *f, const struct order *o)
 {
     if ((f->status >= 0 && o->status != f->status) || (f->status == -2 && !order_live(o))) {
@@ -41,6 +43,7 @@ static bool list_one(const struct listing *l, uint32_t slot)
     return listed_before || !is_order_wanted(l->f, r->v) || l->cb(l->arg, r->v);
 }
 
+/* Lists the orders of the filter's customer, resuming after the previous page. */
 static void list_by_customer(const struct listing *l)
 {
     const struct customer *c = customer_find(l->s, l->f->customer);
@@ -53,6 +56,8 @@ static void list_by_customer(const struct listing *l)
     }
 }
 
+/* Returns true if the order is in this event's linked list, which is so if its first place is
+ * there. */
 static bool is_in_event_list(const struct order *o, const struct event_object *ev)
 {
     return o->places_count > 0 && o->places[0].event == ev->pub.number;
@@ -100,6 +105,7 @@ static void list_by_event(const struct listing *l)
     }
 }
 
+/* Lists matching orders from the list of all orders, resuming after the previous page. */
 static void list_all(const struct listing *l)
 {
     uint32_t slot = l->after != NULL ? l->after->all_next : l->s->order_first;

@@ -10,11 +10,14 @@
 #include "base/heap.h"
 #include "store/records/records.h"
 
+/* Returns the time by which an order is sorted in its heap: the expiry of a hold, or else its last
+ * change. */
 static uint64_t exact_time(const struct order *o)
 {
     return o->status == ORDER_HELD ? o->expires_ms : o->changed_ms;
 }
 
+/* Converts a time to a 32-bit heap key, in units of 1024 ms. */
 static uint32_t coarse_time(uint64_t time_ms)
 {
     uint64_t units = time_ms >> 10;
@@ -32,6 +35,7 @@ static bool entry_is_earlier(const void *context, const void *a, const void *b)
     return tx != ty ? tx < ty : rx->serial < ry->serial;
 }
 
+/* Stores a heap entry's new position in its order's record. */
 static void set_position(void *context, const void *item, size_t at)
 {
     const struct heap_entry *entry = item;

@@ -32,6 +32,7 @@ int order_status_parse(struct span name)
 
 static uint64_t id_hash(struct span id) { return hash64(id.data, id.len); }
 
+/* Returns the hash of the ID of the order in slot `n`, for the hash table of the store `arg`. */
 static uint64_t order_hash_of(const void *arg, uint32_t n)
 {
     return id_hash(order_id(record_at(arg, n)->v));
@@ -154,6 +155,8 @@ uint64_t order_hash(const struct order *o, uint64_t serial)
     return hash_mix(h, serial + ((uint64_t)SEED_ORDER << 56));
 }
 
+/* Returns the heap of held or of ended orders that `o` belongs in, or NULL if it is booked or
+ * NULL. */
 static struct heap *heap_of(struct store *s, const struct order *o)
 {
     if (o == NULL || o->status == ORDER_BOOKED) {
@@ -189,11 +192,14 @@ static bool same_places(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) == 0;
 }
 
+/* Returns true if two order versions have the same status, customer and places. */
 static bool same_seats(const struct order *a, const struct order *b)
 {
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
 }
 
+/* Adds `by` to the counters that include this order. Unsigned wraparound lets the caller
+ * subtract. */
 static void count_order(struct store *s, const struct order *o, uint64_t by)
 {
     if (o != NULL) {
