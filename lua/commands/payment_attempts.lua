@@ -1,4 +1,5 @@
---- The commands for online payments: start-payment, set-payment, settle, expire-payment, payment and payments.
+--- The commands for online payments: start-payment, set-payment, settle, expire-payment, payment, payments and
+--- latest-payment.
 local attempts = require "engine.payment_attempts"
 local helpers = require "engine.order_helpers"
 local settlement = require "engine.settlement"
@@ -80,6 +81,7 @@ local function start_payment(tx, req)
     for i, order in ipairs(req.orders) do
         if seen[order.id] then reject("BADARG", nil, "order %s is listed twice", order.id) end
         check_payable(tx, order, attempt.currency)
+        if req.require_answers and order.status == "held" then require("engine.answers").require_all(tx, order) end
         seen[order.id], attempt.parts[i] = true, { order = order.id, amount = order.balance }
         attempt.amount = attempt.amount + order.balance
     end
@@ -171,6 +173,15 @@ local function list_payments(tx, req)
         :format(req.open and " --open " .. req.open or "", page[#page].payment))
 end
 
+--- Returns what the buyer may know about the order's newest attempt, or about the newest open one if there is any.
+local function latest_payment(tx, req)
+    local latest = {}
+    for _, attempt in ipairs(attempts.list(tx, { order = req.order.id })) do
+        if latest.status ~= "open" or attempt.status == "open" then latest = attempt end
+    end
+    return { order = req.order.id, payment = latest.payment, provider = latest.provider, status = latest.status }
+end
+
 local PAYMENT = { "payment", "string", meta = "PAYMENT", help = "the attempt's ID" }
 local NO_ATTEMPT = "The attempt does not exist."
 
@@ -190,9 +201,10 @@ return {
             { "provider", "string", meta = "P", help = "the provider's name, which becomes the method; required" },
             { "ttl", "duration", help = "how long the buyer has to pay, up to 30 days; defaults to 30 minutes" },
             { "amount", "money", meta = "A", help = "the total that the buyer saw; fails if the balance differs" },
+            { "require-answers", "bool", help = "fail if a required question of a held order is not answered" },
         },
         errors = {
-            BADARG = "The provider or the duration is invalid, or an order is listed twice.",
+            BADARG = "The provider or the duration is invalid, an order is listed twice, or an answer is missing.",
             NOTFOUND = "An order does not exist.",
             EXPIRED = "A hold has expired.",
             LIMIT = "There are more than 50 orders, or an order already has 20 attempts.",
@@ -299,5 +311,17 @@ return {
             NOPERM = "A client named neither an order nor a provider.",
         },
         run = list_payments,
+    },
+    command {
+        name = "latest-payment", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.3.0", response = "LatestPayment",
+        summary = "Show whether an order is being paid",
+        example = "latest-payment 7H2K",
+        description = [[Names the order's open payment attempt, or else its newest one. The shop uses it to lead a buyer
+            back to a payment that they have started.]],
+        args = { { "order", "order", help = "the order's ID" } },
+        guest = { args = { "order" }, order = "order" },
+        errors = { NOTFOUND = "The order does not exist." },
+        run = latest_payment,
     },
 }

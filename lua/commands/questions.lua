@@ -1,4 +1,4 @@
---- The commands for questions and for the shop's forms: questions, set-answers and guest-forms.
+--- The commands for questions and for the shop: questions, set-answers, guest-forms and shop-features.
 ---
 --- The engine's modules are loaded on use, because a copy of this file must load on older nodes.
 local function questions(tx, req)
@@ -62,5 +62,15 @@ return {
         guest = { args = { "event", "order" }, order = "order" },
         errors = { NOTFOUND = "The event or the order does not exist." },
         run = function(tx, req) return require("engine.guests").forms(tx, req.event, req.order) end,
+    },
+    command {
+        name = "shop-features", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "ShopFeatures",
+        summary = "List what the enabled plugins offer in the shop",
+        example = "shop-features",
+        description = [[Lists the `shop` section of each enabled plugin that has one. The shop uses it to offer payment
+            methods, and to know whether tickets are mailed.]],
+        guest = { access = "public" },
+        run = function(tx) return require("engine.plugin_shop").list(tx, require("engine.plugin_runner").shop) end,
     },
 }

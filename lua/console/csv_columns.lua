@@ -63,6 +63,8 @@ local LAYOUTS = {
     drain = { layout("leader draining message", "draining") },
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },
     questions = { layout("name type per label help required default choices min max", "per") },
+    ["latest-payment"] = { layout "order payment provider status" },
+    ["shop-features"] = { layout "plugin payment sends_mail resend_route waiting_route" },
     ["guest-forms"] = { layout "route title text button done contact values fields" },
     jobs = { layout("queue state waiting failing dead due_at bytes error", "waiting"),
         layout("id queue name state due_at failed_at failures attempts error key data index"),

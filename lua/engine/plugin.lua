@@ -6,6 +6,7 @@ local methods = require "engine.plugin_methods"
 local policy = require "engine.policy"
 local routes = require "engine.plugin_routes"
 local settings = require "engine.plugin_settings"
+local shop = require "engine.plugin_shop"
 
 local M = {}
 
@@ -151,6 +152,7 @@ local SECTIONS = {
     commands = read_commands,
     jobs = read_jobs,
     questions = read_questions,
+    shop = shop.read,
     timers = routes.read_timers,
     routes = routes.read_routes,
     page = unchanged,

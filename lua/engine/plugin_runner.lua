@@ -23,6 +23,10 @@ M.seat_rules = false
 ---@type table[]
 M.questions = {}
 
+--- The `shop` sections of the enabled plugins that have one, in the order of the plugins' names.
+---@type { plugin: string, section: table }[]
+M.shop = {}
+
 local DATA_PREFIX = "\1plugin-data/"
 local KEY_BYTES_MAX = 400
 local DEPTH_MAX = 16
@@ -169,6 +173,7 @@ local function prepare(record, definition)
         M.native.check_command(out.commands[i], "transaction")
     end
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
+    out.shop = copy(definition.shop or {}, function(f) return guard("shop", f) end)
     return out
 end
 
@@ -180,7 +185,7 @@ local records, prepared = {}, {}
 ---@param installed table[] The result of plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, M.rules, M.seat_rules, M.questions = {}, {}, nil, false, {}
+    records, prepared, M.rules, M.seat_rules, M.questions, M.shop = {}, {}, nil, false, {}, {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -223,6 +228,7 @@ function M.finish()
         end
         table.move(one.rules, 1, #one.rules, #rules + 1, rules)
         table.move(one.questions, 1, #one.questions, #M.questions + 1, M.questions)
+        if next(one.shop) then table.insert(M.shop, { plugin = one.name, section = one.shop }) end
         for _, definition in ipairs(one.commands) do
             commands[definition.name] = commands[definition.name] or definition
         end

@@ -105,6 +105,11 @@ local function reject_unpaid_guest(tx, order)
     end
 end
 
+--- Returns the payment method as the shop offers it.
+local function describe_method(tx)
+    return { label = tx.plugin.settings.label, at_door = tx.plugin.settings.pay_at_door }
+end
+
 --- Returns the argument for `plugin{...}` that implements a provider.
 ---@param provider PaymentProvider The provider.
 ---@return table definition The plugin's definition.
@@ -124,6 +129,7 @@ function M.definition(provider)
         name = provider.name, version = provider.version, summary = provider.summary,
         settings = settings, secrets = provider.secrets,
         needs = { commands = commands, tx = { "pay", "refund" }, http = provider.http },
+        shop = { payment = describe_method },
         hooks = { booked = reject_unpaid_guest, refund = provider.refund and refunds.hook(provider) },
         jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
             outage = provider.ping and function(ctx) provider.ping(ctx) end },

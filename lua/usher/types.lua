@@ -851,6 +851,7 @@ function Tx:seats_view(event, full, own) end
 ---@field routes? table[] The HTTP routes below `/x/NAME/`.
 ---@field questions? table[] Questions for buyers, which follow those of the policy.
 ---@field page? table Additions to the shop and the staff page.
+---@field shop? table What the plugin offers to buyers, such as a payment method. See [The shop](../guides/shop.md).
 
 --- The permissions that a plugin asks for. `plugin install` shows them to the operator.
 ---@class PluginNeeds

@@ -117,8 +117,8 @@ local function pay(provider, ctx, req)
     if started_count >= GUEST_ATTEMPTS_MAX then
         return problem("LIMIT", "there have been too many payment attempts; please choose your seats again")
     end
-    local arguments = { provider = ctx.name, amount = req.json.amount, ttl = provider.ttl
-        and provider.ttl(ctx) .. "ms" }
+    local arguments = { provider = ctx.name, amount = req.json.amount, require_answers = true,
+        ttl = provider.ttl and provider.ttl(ctx) .. "ms" }
     for i, order in ipairs(orders) do arguments[i] = order.order end
     local attempt, message, code = ctx.usher.start_payment(arguments)
     if not attempt then return problem(code, message) end

@@ -40,4 +40,26 @@ object("GuestForm", "The form for a command that guests can run from a page of t
 
 alias("GuestForms", "GuestForm[]", "The forms on one page of the shop.")
 
+object("PaymentMethod", "A way to pay that a plugin offers in the shop.", {
+    { "label", "Label", "The name that buyers see." },
+    { "at_door?", "boolean", "Whether the plugin also lets guests book without paying." },
+})
+
+object("ShopFeature", "What one plugin offers in the shop. Its routes are below `/x/PLUGIN`.", {
+    { "plugin", "string", "The plugin's name." },
+    { "payment?", "PaymentMethod", "The payment method. The plugin then has the routes of a payment provider." },
+    { "sends_mail?", "boolean", "Whether the plugin mails the tickets to the buyer." },
+    { "resend_route?", "string", "The route that mails a buyer's tickets again." },
+    { "waiting_route?", "string", "The route that stores the address of a guest on a waiting list." },
+})
+
+alias("ShopFeatures", "ShopFeature[]", "What the enabled plugins offer in the shop.")
+
+object("LatestPayment", "An order's open payment attempt, or else its newest. It may have none.", {
+    { "order", "string", "The order's ID." },
+    { "payment?", "string", "The attempt's ID." },
+    { "provider?", "string", "The provider's name." },
+    { "status?", "string", "The attempt's status." },
+})
+
 return true

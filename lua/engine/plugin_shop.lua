@@ -1,0 +1,62 @@
+--- Validates the `shop` section of `plugin{...}`, which tells the shop what a plugin offers to buyers. All of it is
+--- public (docs/guides/shop.md).
+local did_you_mean = require "engine.did_you_mean"
+local is_label = require("engine.questions").is_label
+
+local M = {}
+
+local function is_payment_method(value)
+    if type(value) ~= "table" or value.label == nil or not is_label(value.label) then return false end
+    for key, member in pairs(value) do
+        if key ~= "label" and (key ~= "at_door" or type(member) ~= "boolean") then return false end
+    end
+    return true
+end
+
+local ROUTE = { expected = 'the path of one of the plugin\'s routes, such as "/resend"',
+    accepts = function(value) return type(value) == "string" and value:find "^/[%w_/%-]+$" ~= nil end }
+
+local MEMBERS = {
+    payment = { expected = "{ label = TEXT, at_door = BOOLEAN }", accepts = is_payment_method },
+    sends_mail = { expected = "true or false", accepts = function(value) return type(value) == "boolean" end },
+    resend_route = ROUTE,
+    waiting_route = ROUTE,
+}
+
+--- Returns the value of a member, or raises an error if it is invalid.
+local function checked(section_name, key, value)
+    if value == nil or MEMBERS[key].accepts(value) then return value end
+    error(("%s.%s must be %s"):format(section_name, key, MEMBERS[key].expected), 0)
+end
+
+--- Returns a `shop` section, or raises an error if it is invalid. A member can be a function of `tx` that returns its
+--- value, so that it can depend on the plugin's settings.
+---@param section table
+---@return table
+function M.read(section)
+    for key, value in pairs(section) do
+        if not MEMBERS[key] then
+            error(("shop: unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, MEMBERS)), 0)
+        end
+        if type(value) ~= "function" then checked("shop", key, value) end
+    end
+    return section
+end
+
+--- Returns the response of `shop-features`.
+---@param tx Tx
+---@param sections { plugin: string, section: table }[] The sections of the enabled plugins.
+---@return table[]
+function M.list(tx, sections)
+    local out = json.list {}
+    for i, one in ipairs(sections) do
+        out[i] = { plugin = one.plugin }
+        for key, value in pairs(one.section) do
+            if type(value) == "function" then value = checked(one.plugin .. ": shop", key, (value(tx))) end
+            out[i][key] = value
+        end
+    end
+    return out
+end
+
+return M
