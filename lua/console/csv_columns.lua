@@ -21,7 +21,7 @@ local CODE_NAMES = "code kind declared used left amount percent per uses unlimit
 local ADMISSION_NAMES = "order event customer seats admitted places"
 
 local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")
-local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES)
+local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES .. " codes_applied codes_ignored")
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
 local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"

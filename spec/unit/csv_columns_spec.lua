@@ -8,11 +8,12 @@ for _, declaration in ipairs(require "node.api.types") do declared[declaration.n
 
 -- Each command, its row type, and the fields of that type that only other commands return.
 local CASES = {
-    { "orders", "Order", "index already waiting" }, { "book", "Order", "waiting" },
+    { "orders", "Order", "index already waiting codes_applied codes_ignored" }, { "book", "Order", "waiting" },
     { "events", "Event", "index seats categories areas notes" }, { "event", "Event", "notes" },
     { "add-event", "Event", "seats categories areas" }, { "remove-event", "EventRemoved" },
     { "charts", "Chart", "index notes plan" }, { "add-chart", "Chart" }, { "waits", "Wait", "index waiting already" },
-    { "wait", "Wait" }, { "wait", "Order" }, { "admissions", "Admission", "index" }, { "admit", "Admission" },
+    { "wait", "Wait" }, { "wait", "Order", "codes_applied codes_ignored" },
+    { "admissions", "Admission", "index ticket" }, { "admit", "Admission" },
     { "explain", "Explanation" }, { "block", "Blocked" }, { "get", "Value" }, { "key", "Key", "key index" },
     { "policies", "PolicyFiles" }, { "deploy-policy", "PolicyVersion" }, { "status", "Status" },
     { "transfer-leader", "LeaderTransfer" }, { "drain", "Drain" }, { "webhooks", "Webhook" }, { "whoami", "User" },
