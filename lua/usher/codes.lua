@@ -27,7 +27,7 @@ local M = {}
 ---@field currency? string The currency of `amount`. A gift card without one takes that of its first payment.
 ---@field text? string The name of the discount on the bill, up to 50 bytes.
 
---- A code's definition together with its current use.
+--- A code's definition, with all fields of `CodeSpec`, together with its current use.
 ---@class Code: CodeSpec
 ---@field code string The code in its normal form.
 ---@field declared boolean True if the policy declares the code, and false if it is stored as data.

@@ -55,7 +55,7 @@ describe("the Lua API reference", function()
             end
             assert.truthy(n > 2, pattern)
         end
-        for key in code:gmatch('_member%(L, t, "(%w+)"') do annotated("ArgumentSpec", key) end
+        for key in code:gmatch 'arg%->%w+ = %w+_member%(L, t, "(%w+)"' do annotated("ArgumentSpec", key) end
     end)
 
     it("documents every built-in rule", function()

@@ -43,7 +43,7 @@ local function add_tag(item, tag, rest)
         local name, text = more:match "^(%S*)%s*(.*)$"
         row = { name = name, type = kind, text = text }
     elseif tag == "class" or tag == "alias" then
-        item.kind, item.name, item.type = tag, rest:match "^(%S+)%s*(.*)$"
+        item.kind, item.name, item.type = tag, rest:match "^([^%s:]+):?%s*(.*)$"
     elseif tag == "type" then
         item.type = rest
     end
