@@ -39,6 +39,14 @@ function contactField(name, attributes) {
     return { input, errorSlot, validate };
 }
 
+/** Creates a labelled field for an email address on its own. @param {string} [address] The address to fill in. */
+export function emailField(address) {
+    const { input, errorSlot, validate } = contactField("email", { type: "email", autocomplete: "email", maxlength: 254,
+        value: address ?? JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}").email ?? "" });
+    return { input, validate, read: () => input.value.trim(),
+        element: h("label", null, translate("contact-email"), input, errorSlot) };
+}
+
 /** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
  * @param {string} consentText */
 export function contactFields(consentText) {

@@ -5,6 +5,8 @@ import { money } from "../shared/money.js";
 import { translate } from "../shared/text.js";
 import { startOf } from "../shared/time.js";
 import { publicPath } from "../shared/paths.js";
+import { isBeingPaid } from "./payment/attempts.js";
+import { createResendForm } from "./resend.js";
 import { availableCount, isOver, timeOf, titleOf } from "./what.js";
 
 /** @typedef {import("./what.js").ShopEvent} ShopEvent */
@@ -65,16 +67,18 @@ async function loadPrice({ event, price }) {
 
 /** Returns a section with the buyer's held and booked orders, or null if there are none.
  * @param {import("./what.js").Order[]} orders @param {ShopEvent[]} events */
-function ownOrders(orders, events) {
+async function ownOrders(orders, events) {
     const live = orders.filter((order) => order.status === "booked" || order.status === "held");
     if (live.length === 0) return null;
+    const beingPaid = await Promise.all(live.map((order) => order.status === "held" && isBeingPaid(order).catch(() => false)));
     return h("section", { class: "own", "aria-labelledby": "own" }, h("h2", { id: "own" }, translate("your-tickets")),
-        h("ul", { class: "own-list" }, live.map((order) => {
+        h("ul", { class: "own-list" }, live.map((order, i) => {
             const event = events.find((one) => one.event === order.seats[0]?.event);
             const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
+            const label = beingPaid[i] ? "pending" : order.status === "held" ? "held-for-you" : "tickets-count";
             return h("li", null, h("a", { class: "button", href: publicPath(`/orders/${encodeURIComponent(order.order)}`) },
                 h("strong", null, event ? titleOf(event) : order.order), " ",
-                h("span", { class: "soft" }, translate(order.status === "held" ? "held-for-you" : "tickets-count", { count }))));
+                h("span", { class: "soft" }, translate(label, { count }))));
         })));
 }
 
@@ -88,8 +92,8 @@ export async function showList(main, settings) {
     events.sort((a, b) => start(a) - start(b));
     const entries = events.map(entry);
     document.title = [translate("programme"), settings.name].filter(Boolean).join(" · ");
-    fill(main, h("div", { class: "programme" }, ownOrders(orders, all), h("h1", null, translate("programme")),
+    fill(main, h("div", { class: "programme" }, await ownOrders(orders, all), h("h1", null, translate("programme")),
         entries.length > 0 ? h("ul", { class: "events" }, entries.map((one) => one.item))
-            : h("p", { class: "soft" }, translate("no-events"))));
+            : h("p", { class: "soft" }, translate("no-events")), createResendForm()));
     loadPricesWhenVisible(entries);
 }

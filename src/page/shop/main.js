@@ -6,9 +6,10 @@ import { translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
 import { adoptLinkedCodes } from "./codes.js";
 import { showEvent } from "./event/event.js";
+import { loadFeatures } from "./features.js";
 import { frame } from "./frame.js";
 import { showList } from "./list.js";
-import { showOrder } from "./order/order.js";
+import { showOrder, showReturn } from "./order/order.js";
 import { showOneTicket } from "./order/ticket.js";
 import { setZone } from "./what.js";
 
@@ -19,9 +20,11 @@ import { setZone } from "./what.js";
 /** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
     const [, section, id] = nodePath().split("/").map(decodeURIComponent);
+    const { payment, provider } = Object.fromEntries(new URLSearchParams(location.search));
     if (section === "events" && id) await showEvent(main, settings, id);
     else if (section === "orders" && id) await showOrder(main, settings, id);
     else if (section === "t" && id) await showOneTicket(main, id);
+    else if (payment && provider) await showReturn(main, settings, { payment, provider });
     else await showList(main, settings);
 }
 
@@ -41,8 +44,8 @@ async function start() {
     adoptLinkedCodes();
     /** @type {Settings} */
     const settings = await request("GET", "/shop/settings").catch(() => ({ name: null }));
-    await loadTranslations(settings.languages ?? ["en"], (code) => import(`../shared/words/${code}.js`),
-        (code) => import(`./words/${code}.js`));
+    await Promise.all([loadFeatures(), loadTranslations(settings.languages ?? ["en"],
+        (code) => import(`../shared/words/${code}.js`), (code) => import(`./words/${code}.js`))]);
     setZone(settings.time_zone);
     const main = frame(settings);
     try {

@@ -17,7 +17,7 @@ import { formatTime, startOf } from "../shared/time.js";
 /** @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[], lines: Line[],
  *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
- *   codes_ignored?: string[] }} Order */
+ *   codes_ignored?: string[], balance?: number, contact?: { email?: string } }} Order */
 
 /** @type {string|undefined} */
 let zone;

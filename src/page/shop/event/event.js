@@ -5,11 +5,12 @@ import { follow } from "../../shared/live.js";
 import { money } from "../../shared/money.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { translate } from "../../shared/text.js";
-import { publicPath } from "../../shared/paths.js";
 import { createCodeField, hasPendingCode } from "../codes.js";
 import { createForm, fetchForms } from "../forms.js";
 import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
+import { seatsOf } from "../order/ticket.js";
+import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { categoryName, describeSeat, availableCount, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
 import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
@@ -156,7 +157,7 @@ class EventPage {
             isAccessible: (label) => seats.get(label)?.accessible ?? false,
             onContinue(order) {
                 notifyEmbedder("checkout", { order: order.order, price: order.price, currency: order.currency });
-                location.href = publicPath(`/orders/${encodeURIComponent(order.order)}`);
+                location.href = orderPath(order.order);
             },
         });
     }
@@ -320,6 +321,12 @@ function refreshWhenVisible(basket) {
     });
 }
 
+/** Returns a note that leads to the open payment of an order. @param {import("../what.js").Order} order */
+function pendingNote(order) {
+    return h("p", { class: "note" }, translate("pending-seats", { seats: seatsOf(order) }), " ",
+        h("a", { href: orderPath(order.order) }, translate("pending-show")));
+}
+
 /** Loads an event, renders its page and follows its seat changes.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
@@ -328,12 +335,15 @@ export async function showEvent(main, settings, id) {
     const [event, layout, seats, orders, forms] = await Promise.all([request("GET", path), request("GET", `${path}/layout`),
         request("GET", `${path}/seats`), request("GET", "/shop/orders").catch(() => []), fetchForms(id)]);
     document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    const holds = orders.filter((order) => isHeld(order) && order.seats.some((place) => place.event === id));
+    const beingPaid = await Promise.all(holds.map(isBeingPaid)); // The seats of these orders cannot change.
     const page = new EventPage(id, event, layout, seats.taken,
         forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })));
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() });
     fill(main, page.element);
-    page.basket.setOrder(orders.find((order) => isHeld(order) && order.seats.some((place) => place.event === id)) ?? null);
+    page.element.querySelector(".side")?.prepend(...holds.filter((_, i) => beingPaid[i]).map(pendingNote));
+    page.basket.setOrder(holds.find((_, i) => !beingPaid[i]) ?? null);
     refreshWhenVisible(page.basket);
     if (hasPendingCode()) await page.basket.applyCodes();
 }

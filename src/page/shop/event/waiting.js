@@ -2,21 +2,26 @@
  * request they satisfy. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
-import { translate } from "../../shared/text.js";
+import { language, translate } from "../../shared/text.js";
 import { browserStore } from "../../shared/storage.js";
+import { featureRoute } from "../features.js";
+import { emailField } from "../fields.js";
 import { categoryName } from "../what.js";
 import { requestSeats } from "./basket.js";
 import { stepper } from "./finder.js";
 import { errorMessage } from "./notice.js";
 
+/** What a buyer waits for. `mailed` is true if they left an email address.
+ * @typedef {{ count: number, category?: string, mailed?: boolean }} Criteria */
+
 const STORAGE_KEY = "usher-waits";
 
 /** Returns the buyer's waiting list requests by event ID. They are kept in localStorage so that they survive a reload.
- * @returns {Record<string, { count: number, category?: string }>} */
+ * @returns {Record<string, Criteria>} */
 function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
 
 /** Saves the buyer's waiting list request for an event, or deletes it if it is null.
- * @param {string} event @param {{ count: number, category?: string }|null} criteria */
+ * @param {string} event @param {Criteria|null} criteria */
 function saveRequest(event, criteria) {
     const all = savedRequests();
     if (criteria) all[event] = criteria; else delete all[event];
@@ -27,17 +32,21 @@ function saveRequest(event, criteria) {
  * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */
 export function createWaiting(event, categories, offered) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
+    const addressRoute = featureRoute("waiting_route"), email = addressRoute ? emailField() : null;
+    if (email) email.input.required = false;
 
     /** Joins the waiting list, or refreshes the buyer's position if they have already joined.
-     * @param {{ count: number, category?: string }} criteria */
-    async function join(criteria) {
+     * @param {Criteria} criteria @param {string} [address] The address to store, to which an offer is mailed. */
+    async function join(criteria, address) {
         try {
-            const response = await requestSeats("wait", { event, ...criteria });
+            // The address comes first, because joining may lead to an offer at once.
+            if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
+            const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
             saveRequest(event, response.place ? criteria : null);
             if (response.order) return offered(response);
             if (!response.place) return showForm();
             fill(element, h("h2", { id: "waiting" }, translate("in-line", { place: response.place })),
-                h("p", null, translate("in-line-text", { count: criteria.count })),
+                h("p", null, translate(criteria.mailed ? "in-line-mail" : "in-line-text", { count: criteria.count })),
                 h("button", { type: "button", onclick: leave }, translate("leave-line")));
             announce(translate("in-line", { place: response.place }));
         } catch (error) {
@@ -55,12 +64,16 @@ export function createWaiting(event, categories, offered) {
         const count = stepper(translate("seats"), "", 2);
         const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")),
             categories.map((category) => h("option", { value: category }, categoryName(category))));
+        function submit() {
+            const address = email?.read();
+            if (address && email?.validate()) return email.input.focus();
+            return join({ count: count.value(), category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
+        }
         fill(element, h("h2", { id: "waiting" }, translate("sold-out")), h("p", null, translate("waiting-text")), count.element,
             categories.length > 1 && h("label", null, translate("where"), categorySelect),
+            email?.element, email && h("p", { class: "soft small" }, translate("waiting-mail")),
             errorText && h("p", { class: "fault", role: "alert" }, errorText),
-            h("button", { type: "button", class: "primary",
-                onclick: () => join({ count: count.value(), ...categorySelect.value && { category: categorySelect.value } }) },
-                    translate("wait")));
+            h("button", { type: "button", class: "primary", onclick: submit }, translate("wait")));
     }
     const before = savedRequests()[event];
     if (before) join(before); else showForm();

@@ -1,5 +1,5 @@
-/* The checkout page: the buyer's contact details, the venue's questions, the price including fees, and the button that
- * completes the order. */
+/* The checkout page: the buyer's contact details, the venue's questions, the price including fees, the payment method, and the
+ * button that completes the order. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -7,12 +7,13 @@ import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
 import { clearCodes, createCodeField, hasPendingCode } from "../codes.js";
 import { applyCodes } from "../event/basket.js";
-import { errorMessage } from "../event/notice.js";
 import { createCountdown } from "../countdown.js";
+import { paymentMethods, sendsMail } from "../features.js";
 import { contactFields, focusInvalid } from "../fields.js";
-import { embedded, notifyEmbedder } from "../frame.js";
-import { receipt } from "../receipt.js";
-import { createQuestions } from "./questions.js";
+import { notifyEmbedder } from "../frame.js";
+import { amountDue, goToPayment, orderPath, pay, paymentError } from "../payment/attempts.js";
+import { AT_DOOR, createMethodChoice } from "../payment/methods.js";
+import { BasketItem, eventPath, fetchOtherHolds } from "./basket_item.js";
 import { seatsOf } from "./ticket.js";
 import { timeOf, titleOf } from "../what.js";
 
@@ -20,86 +21,123 @@ import { timeOf, titleOf } from "../what.js";
 
 const TYPING_PAUSE_MS = 500; // Answers are sent after the buyer has stopped typing for this long.
 
-/** If an order's URL has this query string and a guest key, the page redirects straight to the payment page. */
-export const PAY_QUERY = "?pay";
-
-/** @param {Order} order */
-const orderUrl = (order) => location.origin + publicPath(`/orders/${encodeURIComponent(order.order)}`);
-
 /** Returns the URL at which the buyer pays for an order.
  * @param {string} checkout The URL of the venue's payment page. @param {Order} order */
 export function paymentUrl(checkout, order) {
     const url = new URL(checkout);
     url.searchParams.set("order", order.order);
-    url.searchParams.set("back", orderUrl(order));
+    url.searchParams.set("back", location.origin + orderPath(order.order));
     return url.href;
 }
 
-/** Sends the whole window to the payment page. A frame's cookie is not valid outside the frame, so an embedded shop first
- * passes the guest's key to its own page in the top window. The payment site never sees the key.
- * @param {string} checkout @param {Order} order */
-async function goToPayment(checkout, order) {
-    const key = embedded && (await request("GET", "/shop/key")).key;
-    open(key ? `${orderUrl(order)}${PAY_QUERY}#${key}` : paymentUrl(checkout, order), "_top");
-}
+/** Returns whether the buyer pays for an order through a plugin. The venue's own payment page takes precedence.
+ * @param {import("../main.js").Settings} settings @param {Order} order */
+const usesProvider = (settings, order) => !settings.checkout && paymentMethods().length > 0 && amountDue([order]) > 0;
 
-/** Returns the event's title and time, with a link back to the seat map. @param {import("../what.js").ShopEvent} event */
-function heading(event) {
-    return h("header", { class: "event-heading" },
-        h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, translate("other-seats"))),
+/** Returns the event's title and time, with a link back to the seat map. @param {BasketItem[]} items */
+function heading([{ event }, ...others]) {
+    if (others.length > 0) return h("header", { class: "event-heading" }, h("h1", { tabindex: -1 }, translate("your-basket")));
+    return h("header", { class: "event-heading" }, h("p", null, h("a", { href: eventPath(event) }, translate("other-seats"))),
         h("h1", { tabindex: -1 }, titleOf(event)),
         h("p", { class: "soft" }, [timeOf(event), event.attributes.place].filter(Boolean).join(" · ")));
 }
 
 /** @typedef {object} CheckoutOptions
- * @property {Map<string, import("../fields.js").Question[]>} questions The questions of each event of the order.
  * @property {HTMLElement[]} forms The forms of the venue's guest commands for this order.
  * @property {(message?: string) => Promise<void>} reload Fetches the order and renders it again.
+ * @property {(orders: string[]) => Promise<void>} booked Renders the orders after they have been booked.
  * @property {string} [message] A message to show above the button, such as the reason for a reload. */
 
 /** Builds the checkout, and keeps its price current while the buyer enters answers and codes. */
 class Checkout {
-    #cost = h("div", { class: "stack" });
+    #total = h("div", { class: "stack" });
     #button = h("button", { class: "primary next" });
     #errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
-    /** Resolves when the last change to the order has finished. Changes are sent one at a time. */
+    /** Resolves when the last change to an order has finished. Changes are sent one at a time. */
     #changes = Promise.resolve(true);
-    #savedAnswers = "";
     #typingTimer = 0;
     #busy = false;
 
-    /** @param {import("../main.js").Settings} settings @param {Order} order @param {CheckoutOptions} options */
-    constructor({ checkout, name }, order, { questions, reload, message }) {
-        this.paymentPage = checkout;
-        this.order = order;
+    /** @param {import("../main.js").Settings} settings @param {BasketItem[]} items The page's own order comes first.
+     * @param {CheckoutOptions} options */
+    constructor(settings, items, { reload, booked, message }) {
+        this.settings = settings;
+        this.items = items;
         this.reload = reload;
-        this.contact = contactFields(translate("consent", { theatre: name || translate("the-theatre") }));
-        this.questions = createQuestions(order, questions);
-        this.questions?.element.addEventListener("input", () => {
-            clearTimeout(this.#typingTimer);
-            this.#typingTimer = window.setTimeout(() => this.#saveAnswers(), TYPING_PAUSE_MS);
-        });
+        this.booked = booked;
+        this.contact = contactFields(translate("consent", { theatre: settings.name || translate("the-theatre") }));
+        this.methods = !settings.checkout && paymentMethods().length > 0 ? createMethodChoice(true) : null;
+        this.methods?.element.addEventListener("change", () => this.#showPrice());
         this.countdown = createCountdown({ extend: () => this.#extend(), ended: () => { reload(); } });
         this.form = h("form", { class: "card stack", novalidate: true, oninput: this.contact.save,
             onsubmit: (/** @type {SubmitEvent} */ submitted) => this.#submit(submitted) },
-        h("h2", null, translate("about-you")), this.contact.details, this.questions?.element, this.contact.consent,
-        this.#errorNote, this.#button);
+        h("h2", null, translate("about-you")), this.contact.details,
+        h("p", { class: "soft small" }, translate(sendsMail() ? "will-mail" : "will-not-mail")),
+        items.map((item) => this.#questionsOf(item)), this.methods?.element, this.contact.consent, this.#errorNote, this.#button);
         this.summary = h("section", { class: "card stack summary", "aria-labelledby": "summary" },
             h("div", { class: "apart" }, h("h2", { id: "summary" }, translate("your-seats")), this.countdown.element),
-            this.countdown.question, h("p", null, seatsOf(order)), this.#cost,
-            createCodeField(async () => { await this.applyCodes(); }));
+            this.countdown.question, items.map((item) => this.#summaryOf(item)), this.#total,
+            usesProvider(settings, items[0].order) && h("a", { href: publicPath("/") }, translate("add-event")));
         this.#showPrice();
         this.#showError(message ?? "");
     }
 
-    async #extend() {
-        this.countdown.set((await request("POST", "/shop/extend", { order: this.order.order })).expires_at);
+    #orders() { return this.items.map((item) => item.order); }
+
+    #price() { return money(amountDue(this.#orders()), this.items[0].order.currency); }
+
+    /** Returns the fields for an item's questions, or null. @param {BasketItem} item */
+    #questionsOf({ questions, event }) {
+        if (!questions) return null;
+        questions.element.addEventListener("input", () => {
+            clearTimeout(this.#typingTimer);
+            this.#typingTimer = window.setTimeout(() => this.#saveAnswers(), TYPING_PAUSE_MS);
+        });
+        return this.items.length === 1 ? questions.element
+            : h("fieldset", { class: "stack ticket-questions" }, h("legend", null, titleOf(event)), questions.element);
     }
 
+    /** Returns an item's seats and receipt. Codes apply to the page's own order. @param {BasketItem} item */
+    #summaryOf(item) {
+        const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });
+        const seats = h("p", null, seatsOf(item.order)), title = titleOf(item.event);
+        if (this.items.length === 1) return h("div", { class: "stack" }, seats, item.cost, codeField);
+        return h("div", { class: "basket-item" },
+            h("div", { class: "apart" }, h("h3", null, h("a", { href: eventPath(item.event) }, title)),
+                h("button", { type: "button", class: "quiet", "aria-label": translate("remove", { seat: title }),
+                    onclick: () => this.#remove(item) }, "×")),
+            h("p", { class: "soft small" }, timeOf(item.event)), seats, item.cost, codeField);
+    }
+
+    /** Releases an item's seats, and shows the checkout for the others. @param {BasketItem} item */
+    async #remove(item) {
+        if (!await this.#change(() => request("POST", "/shop/release", { order: item.order.order }))) return;
+        location.replace(orderPath(this.items.filter((other) => other !== item)[0].order.order));
+    }
+
+    /** Counts down to the expiry of the first hold. */
+    startCountdown() { this.countdown.set(Math.min(...this.#orders().map((order) => order.expires_at ?? 0))); }
+
+    async #extend() {
+        const extended = this.items.map(async (item) =>
+            item.setOrder(await request("POST", "/shop/extend", { order: item.order.order })));
+        await Promise.allSettled(extended);
+        this.startCountdown();
+        await Promise.all(extended);
+    }
+
+    /** Returns the name of the plugin through which the buyer pays, or AT_DOOR. */
+    #provider() { return amountDue(this.#orders()) > 0 && this.methods ? this.methods.value() : AT_DOOR; }
+
     #showPrice() {
-        const { order } = this, action = order.price > 0 ? this.paymentPage ? "pay" : "book-at-door" : "book";
-        fill(this.#cost, receipt(order), action === "book-at-door" && h("p", { class: "soft small" }, translate("at-door-text")));
-        this.#button.textContent = translate(action, { price: money(order.price, order.currency) });
+        const isFree = amountDue(this.#orders()) <= 0;
+        const action = isFree ? "book" : this.settings.checkout || this.#provider() !== AT_DOOR ? "pay" : "book-at-door";
+        if (this.methods) this.methods.element.hidden = isFree;
+        fill(this.#total, this.items.length > 1 && h("dl", { class: "receipt" },
+            h("div", { class: "total" }, h("dt", null, translate("basket-total")), h("dd", null, this.#price()))),
+        action === "book-at-door" && h("p", { class: "soft small" }, translate("at-door-text")));
+        this.#total.hidden = this.#total.childElementCount === 0;
+        this.#button.textContent = translate(action, { price: this.#price() });
     }
 
     /** @param {string} text An error message, or "" for none. */
@@ -109,92 +147,97 @@ class Checkout {
     }
 
     /** Returns the text that tells the buyer the current total. */
-    #totalText() { return translate("new-total", { price: money(this.order.price, this.order.currency) }); }
+    #totalText() { return translate("new-total", { price: this.#price() }); }
 
     /** Sends a change after the earlier ones, and shows the new price. Resolves to whether the change succeeded.
-     * @param {() => Promise<Order>} send */
+     * @param {() => Promise<unknown>} send */
     #change(send) {
         this.#changes = this.#changes.then(async () => {
-            const { price } = this.order;
+            const price = this.#price();
             try {
-                this.order = await send();
+                await send();
+                return true;
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
                 if (error.code === "EXPIRED") await this.reload();
-                else if (error.rule !== "codes") this.#showError(errorMessage(error, (label) => label));
+                else if (error.rule !== "codes") this.#showError(paymentError(error));
                 return false;
+            } finally {
+                this.#showPrice();
+                if (this.#price() !== price) announce(this.#totalText());
             }
-            this.#showPrice();
-            if (this.order.price !== price) announce(this.#totalText());
-            return true;
         });
         return this.#changes;
     }
 
-    applyCodes() { return this.#change(() => applyCodes(this.order)); }
+    applyCodes() { return this.#change(async () => this.items[0].setOrder(await applyCodes(this.items[0].order))); }
 
-    /** Sends the valid answers, unless the node already has them. Resolves to whether it accepted them. */
+    /** Sends the answers that have changed. Resolves to whether the node accepted them. */
     #saveAnswers() {
         clearTimeout(this.#typingTimer);
         return this.#change(async () => {
-            const answers = this.questions?.read(), text = JSON.stringify(answers);
-            if (!answers || text === this.#savedAnswers) return this.order;
-            this.#showError("");
-            const order = await request("POST", "/shop/usher:set-answers", { order: this.order.order, answers });
-            this.#savedAnswers = text;
-            return order;
+            for (const item of this.items) if (await item.saveAnswers()) this.#showError("");
         });
     }
 
-    /** Books the order, or leads to the venue's payment page if it has one. */
+    /** Books the orders, or leads to the payment. */
     async #complete() {
-        const { order, price } = this.order, contact = this.contact.read();
-        if (this.paymentPage) {
-            await request("POST", "/shop/contact", { order, contact });
+        const orders = this.#orders(), contact = this.contact.read(), { checkout } = this.settings, provider = this.#provider();
+        if (checkout || provider !== AT_DOOR) {
+            for (const { order } of orders) await request("POST", "/shop/contact", { order, contact });
+            if (checkout) await goToPayment(paymentUrl(checkout, orders[0]), orders[0].order);
+            else await pay(provider, orders, this.reload);
             clearCodes();
-            await goToPayment(this.paymentPage, this.order);
             return;
         }
-        await request("POST", "/shop/confirm", { order, price, contact });
+        for (const { order, price } of orders) await request("POST", "/shop/confirm", { order, price, contact });
         clearCodes();
-        this.countdown.stop();
-        notifyEmbedder("booked", { order });
-        await this.reload();
-        /** @type {HTMLElement|null} */ (document.querySelector("main h1"))?.focus();
+        await this.booked(orders.map(({ order }) => order));
+        for (const { order } of orders) notifyEmbedder("booked", { order });
     }
 
     /** @param {SubmitEvent} submitted */
     async #submit(submitted) {
         submitted.preventDefault();
         this.contact.validate();
-        this.questions?.validate();
+        for (const item of this.items) item.questions?.validate();
         if (focusInvalid(this.form) || this.#busy) return;
-        const shownPrice = this.order.price;
+        const shownPrice = this.#price();
         this.#busy = true;
+        this.#button.ariaDisabled = "true";
         this.#showError("");
         try {
             if (!await this.#saveAnswers()) return;
             // The buyer must have seen the total that they agree to.
-            if (this.order.price !== shownPrice) this.#showError(`${this.#totalText()} ${translate("check-total")}`);
+            if (this.#price() !== shownPrice) this.#showError(`${this.#totalText()} ${translate("check-total")}`);
             else await this.#complete();
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             if (error.code === "EXPIRED") await this.reload();
             else if (error.code === "CONFLICT") await this.reload(translate("order-changed"));
-            else this.#showError(errorMessage(error, (label) => label));
+            else this.#showError(paymentError(error));
         } finally {
             this.#busy = false;
+            this.#button.ariaDisabled = null;
         }
     }
 }
 
-/** Renders the checkout for a held order.
+/** The checkout on display, whose countdown must stop when another view replaces it. @type {Checkout|null} */
+let current = null;
+
+/** Stops the checkout on display, if there is one. */
+export function stopCheckout() { current?.countdown.stop(); }
+
+/** Renders the checkout for a held order. With a payment provider, it also has the buyer's other holds.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {Order} order
  * @param {import("../what.js").ShopEvent} event @param {CheckoutOptions} options */
 export async function showCheckout(main, settings, order, event, options) {
-    const checkout = new Checkout(settings, order, options);
-    fill(main, h("div", { class: "checkout" }, heading(event), checkout.form, checkout.summary, options.forms));
-    checkout.countdown.set(order.expires_at);
+    const others = usesProvider(settings, order) ? await fetchOtherHolds(order) : [];
+    const items = await Promise.all([BasketItem.load(order, event), ...others.map((other) => BasketItem.load(other))]);
+    const checkout = current = new Checkout(settings, items, options);
+    fill(main, h("div", { class: "checkout" }, heading(items), checkout.form, checkout.summary, options.forms));
+    checkout.startCountdown();
     checkout.contact.focus();
     if (hasPendingCode()) await checkout.applyCodes();
 }

@@ -1,57 +1,171 @@
-/* The page of one order. It shows the checkout while the order is held, and the ticket once it is booked. Anyone with the URL can
- * view the order. Changing it requires the buyer's cookie, or the guest key from the buyer's private link. */
-import { request } from "../../shared/api.js";
+/* The page of one order. It shows the checkout while the order is held, the payment while one is open, and the ticket once it is
+ * booked. Anyone with the URL can view the order. Changing it requires the buyer's cookie, or the guest key from the buyer's
+ * private link. */
+import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
+import { sendsMail } from "../features.js";
 import { createForm, fetchForms } from "../forms.js";
 import { rememberOrder, adoptGuestKey } from "./own_link.js";
-import { titleOf } from "../what.js";
+import { timeOf, titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
-import { PAY_QUERY, paymentUrl, showCheckout } from "./checkout.js";
-import { fetchQuestions } from "./questions.js";
-import { redirectToDoor, showTicket } from "./ticket.js";
+import { PAY_QUERY, fetchAttempt, latestAttempt, orderPath } from "../payment/attempts.js";
+import { createBalanceForm } from "../payment/methods.js";
+import { createPending } from "../payment/pending.js";
+import { eventPath, fetchEventOf } from "./basket_item.js";
+import { paymentUrl, showCheckout, stopCheckout } from "./checkout.js";
+import { linkBox, redirectToDoor, seatsOf, showTicket } from "./ticket.js";
 
-/** Returns the forms of the guest commands for the buyer's order. A command may change the order, so each success reloads it.
- * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
- * @param {() => Promise<void>} reload */
-async function orderForms(settings, order, reload) {
-    const done = async (/** @type {string} */ text) => {
-        await reload();
-        const note = h("p", { class: "note form-result no-print", tabindex: -1 }, text);
-        document.querySelector("main > *")?.prepend(note);
-        note.focus();
-        announce(text);
-    };
-    const definitions = order.mine ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
-    return definitions.map((one) => h("div", { class: "card no-print" },
-        createForm(one, { venue: settings.name, currency: order.currency, done })));
+/** @typedef {import("../what.js").Order} Order */
+/** @typedef {import("../main.js").Settings} Settings */
+/** @typedef {import("../payment/attempts.js").Attempt} Attempt */
+
+/** @param {string} id @returns {Promise<Order>} */
+const fetchOrder = (id) => request("GET", `/shop/orders/${encodeURIComponent(id)}`);
+
+const focusHeading = () => /** @type {HTMLElement|null} */ (document.querySelector("main h1"))?.focus();
+
+/** Shows a message at the top of the current view. @param {string} text */
+function showNote(text) {
+    const note = h("p", { class: "note form-result no-print", tabindex: -1 }, text);
+    document.querySelector("main > *")?.prepend(note);
+    note.focus();
+    announce(text);
 }
 
-/** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
+/** Returns a list that links to each order, with its event and seats. @param {string[]} ids */
+async function orderList(ids) {
+    const orders = await Promise.all(ids.map(fetchOrder)), events = await Promise.all(orders.map(fetchEventOf));
+    return h("ul", { class: "order-list" }, orders.map((order, i) => h("li", null,
+        h("a", { href: orderPath(order.order) }, titleOf(events[i])),
+        h("p", { class: "soft" }, [timeOf(events[i]), seatsOf(order)].filter(Boolean).join(" · ")))));
+}
+
+/** Renders an order in the view that its state calls for. */
+class OrderPage {
+    /** Whether an embedded shop opened this page only to lead the buyer on to the payment page. */
+    isOnWayToPay = false;
+
+    /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
+    constructor(main, settings, id) {
+        this.main = main;
+        this.settings = settings;
+        this.id = id;
+    }
+
+    /** Fetches the order and renders it. @param {string} [message] Why the page shows the order again.
+     * @returns {Promise<void>} */
+    show = async (message = "") => {
+        const order = await fetchOrder(this.id);
+        const [event, latest] = await Promise.all([fetchEventOf(order), order.mine ? latestAttempt(order) : null]);
+        const attempt = latest?.status === "open" ? await fetchAttempt(latest) : null;
+        const { checkout } = this.settings;
+        const paymentPage = attempt?.url ?? (checkout && isHeld(order) && paymentUrl(checkout, order));
+        if (this.isOnWayToPay && paymentPage) return location.replace(paymentPage);
+        if (order.mine) await rememberOrder(order.order);
+        document.title = [translate("order"), titleOf(event), this.settings.name].filter(Boolean).join(" · ");
+        stopCheckout();
+        const isCheckout = isHeld(order) && order.mine && !attempt;
+        if (order.status === "booked") await this.#showTicket(order, event, attempt);
+        else if (attempt) await this.#showPending(attempt);
+        else if (isCheckout) {
+            await showCheckout(this.main, this.settings, order, event,
+                { forms: await this.#forms(order), reload: this.#reload, booked: (ids) => this.#showBooked(ids), message });
+        } else this.#showEnded(order, event);
+        if (latest?.status === "returned" || latest?.status === "unmatched") showNote(translate("payment-returned"));
+        else if (message && !isCheckout) showNote(message);
+    };
+
+    /** Renders the order again after the buyer's action, and keeps the focus in the page. @param {string} [message] */
+    #reload = async (message) => {
+        await this.show(message);
+        if (!this.main.contains(document.activeElement)) focusHeading();
+    };
+
+    /** Renders what follows a payment attempt. @param {Attempt} attempt @param {boolean} [abandoned]
+     * @returns {Promise<void>} */
+    showOutcome = async (attempt, abandoned) => {
+        if (attempt.status === "paid") return this.#showBooked(attempt.orders);
+        const hasFailed = attempt.status === "failed" || attempt.status === "expired";
+        await this.#reload(hasFailed && !abandoned ? translate("payment-failed") : "");
+        if (hasFailed && !abandoned) this.main.querySelector(".note.bad:not([hidden])")?.scrollIntoView({ block: "center" });
+    };
+
+    /** Renders the tickets of a single order, or links to those of a basket. @param {string[]} ids */
+    async #showBooked(ids) {
+        if (ids.length === 1) return this.#reload();
+        stopCheckout();
+        fill(this.main, h("div", { class: "ticket-view stack" }, h("h1", { tabindex: -1 }, translate("done")),
+            h("p", null, translate(sendsMail() ? "basket-mailed" : "basket-booked")), await orderList(ids)));
+        focusHeading();
+    }
+
+    /** @param {Order} order @param {import("../what.js").ShopEvent} event @param {Attempt|null} attempt */
+    async #showTicket(order, event, attempt) {
+        const forms = await this.#forms(order);
+        await showTicket(this.main, this.settings, order, event, { forms, payment: () => attempt
+            ? createPending(attempt, true, this.showOutcome) : order.mine && createBalanceForm(order, this.#reload) });
+    }
+
+    /** @param {Attempt} attempt */
+    async #showPending(attempt) {
+        const orders = await orderList(attempt.orders);
+        fill(this.main, h("div", { class: "ticket-view stack" }, h("h1", { tabindex: -1 }, translate("your-order")), orders,
+            createPending(attempt, false, this.showOutcome), linkBox()));
+    }
+
+    /** Explains why the visitor can do nothing with an order.
+     * @param {Order} order @param {import("../what.js").ShopEvent} event */
+    #showEnded(order, event) {
+        const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
+        fill(this.main, h("section", { class: "middle stack" }, h("h1", { tabindex: -1 }, translate(`order-${status}`)),
+            h("p", { class: "soft" }, translate(`order-${status}-text`)),
+            h("a", { class: "button primary", href: eventPath(event) }, translate("to-event", { event: titleOf(event) }))));
+    }
+
+    /** Returns the forms of the guest commands for the buyer's order. A command may change the order, so each success reloads it.
+     * @param {Order} order */
+    async #forms(order) {
+        const done = async (/** @type {string} */ text) => {
+            await this.show();
+            showNote(text);
+        };
+        const definitions = order.mine ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
+        return definitions.map((one) => h("div", { class: "card no-print" },
+            createForm(one, { venue: this.settings.name, currency: order.currency, done })));
+    }
+}
+
+/** Creates the page for an order. The Back button may restore it from before a payment, so it is then loaded again.
+ * @param {HTMLElement} main @param {Settings} settings @param {string} id */
+function openOrderPage(main, settings, id) {
+    addEventListener("pageshow", (shown) => { if (shown.persisted) location.reload(); });
+    return new OrderPage(main, settings, id);
+}
+
+/** @param {HTMLElement} main @param {Settings} settings @param {string} id */
 export async function showOrder(main, settings, id) {
     if (redirectToDoor(id)) return;
-    const paying = location.search === PAY_QUERY && location.hash !== "";
+    const page = openOrderPage(main, settings, id);
+    page.isOnWayToPay = location.search === PAY_QUERY && location.hash !== "";
     await adoptGuestKey();
-    const show = async (message = "") => {
-        /** @type {import("../what.js").Order} */
-        const order = await request("GET", `/shop/orders/${encodeURIComponent(id)}`);
-        const event = await request("GET", `/shop/events/${encodeURIComponent(order.seats[0]?.event ?? "")}`)
-            .catch(() => ({ event: order.seats[0]?.event, attributes: {}, counts: {} }));
-        if (order.mine) await rememberOrder(order.order);
-        document.title = [translate("order"), titleOf(event), settings.name].filter(Boolean).join(" · ");
-        if (order.status === "booked") await showTicket(main, settings, order, event, await orderForms(settings, order, show));
-        else if (paying && isHeld(order) && settings.checkout) location.replace(paymentUrl(settings.checkout, order));
-        else if (isHeld(order) && order.mine) {
-            const [questions, forms] = await Promise.all([fetchQuestions(order), orderForms(settings, order, show)]);
-            await showCheckout(main, settings, order, event, { questions, forms, reload: show, message });
-        } else {
-            const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
-            fill(main, h("section", { class: "middle stack" }, h("h1", null, translate(`order-${status}`)),
-                h("p", { class: "soft" }, translate(`order-${status}-text`)),
-                h("a", { class: "button primary", href: publicPath(`/events/${encodeURIComponent(event.event)}`) },
-                    translate("to-event", { event: titleOf(event) }))));
-        }
-    };
-    await show();
+    await page.show();
+    page.isOnWayToPay = false;
+}
+
+/** Renders the outcome of a payment for a buyer who returns from the provider.
+ * @param {HTMLElement} main @param {Settings} settings @param {import("../payment/attempts.js").AttemptId} id */
+export async function showReturn(main, settings, id) {
+    const attempt = await fetchAttempt(id).catch((error) => {
+        if (!(error instanceof Problem && error.code === "NOTFOUND")) throw error;
+    });
+    if (!attempt) { // A bank's app may return the buyer to another browser, which lacks the cookie.
+        fill(main, h("section", { class: "middle stack" }, h("h1", null, translate("payment-elsewhere")),
+            h("p", { class: "soft" }, translate("payment-elsewhere-text")),
+            h("a", { class: "button", href: publicPath("/") }, translate("all-events"))));
+        return;
+    }
+    history.replaceState(null, "", orderPath(attempt.orders[0]));
+    await openOrderPage(main, settings, attempt.orders[0]).showOutcome(attempt);
 }

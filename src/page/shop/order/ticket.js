@@ -5,7 +5,9 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { publicPath, ticketImage } from "../../shared/paths.js";
 import { browserStore } from "../../shared/storage.js";
+import { sendsMail } from "../features.js";
 import { receipt } from "../receipt.js";
+import { createResendForm } from "../resend.js";
 import { timeOf, titleOf } from "../what.js";
 import { privateLink } from "./own_link.js";
 
@@ -15,7 +17,7 @@ export const seatsOf = (order) => order.seats.map((place) => place.count ? `${pl
     : place.seat).join(", ");
 
 /** Returns a card that shows the buyer's private link and a button to copy it. */
-function linkBox() {
+export function linkBox() {
     const field = h("input", { readonly: true, "aria-label": translate("your-link"), value: privateLink(location.origin) });
     field.addEventListener("focus", () => field.select());
     const copy = h("button", { type: "button", onclick: async () => {
@@ -87,14 +89,21 @@ export async function showOneTicket(main, code) {
         ticketCode({ ...ticket, code }))));
 }
 
+/** Tells the buyer whether the tickets also come by email. @param {import("../what.js").Order} order */
+function mailNote(order) {
+    const email = sendsMail() && order.contact?.email;
+    return h("p", { class: "soft mail-note no-print" }, email ? translate("mailed", { email }) : translate("not-mailed"));
+}
+
 /** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
  * @param {import("../what.js").ShopEvent} event
- * @param {HTMLElement[]} forms The forms of the venue's guest commands for this order. */
-export async function showTicket(main, settings, order, event, forms) {
+ * @param {{ forms: HTMLElement[], payment: () => import("../../shared/dom.js").Child }} parts The forms of the venue's guest
+ * commands for this order, and a function that creates the card for its unpaid balance. */
+export async function showTicket(main, settings, order, event, { forms, payment }) {
     const holder = order.metadata?.name;
     const codes = await codesOf(settings, order);
     fill(main, h("div", { class: "ticket-view stack" },
-        order.mine && h("p", { class: "done" }, translate("done")),
+        order.mine && h("div", null, h("p", { class: "done" }, translate("done")), mailNote(order)),
         h("article", { class: codes.length > 1 ? "ticket several" : "ticket" },
             h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)),
                 h("dl", null,
@@ -109,6 +118,8 @@ export async function showTicket(main, settings, order, event, forms) {
         order.mine && h("div", { class: "line no-print" }, h("button", { type: "button", class: "primary",
             onclick: () => print() }, translate("print")),
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))),
+        payment(),
         order.mine && h("div", { class: "below" }, linkBox(), h("section", { class: "card stack" },
-            h("h2", null, translate("paid-for")), receipt(order))), forms));
+            h("h2", null, translate("paid-for")), receipt(order))), forms,
+        order.mine && createResendForm(order.contact?.email)));
 }

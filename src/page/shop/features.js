@@ -1,0 +1,26 @@
+/* What the venue's plugins offer in the shop: payment methods and mail. */
+import { request } from "../shared/api.js";
+
+/** An element of the response of `shop-features`.
+ * @typedef {{ plugin: string, payment?: { label: import("../shared/text.js").Label, at_door?: boolean }, sends_mail?: boolean,
+ *   resend_route?: string, waiting_route?: string }} Feature */
+
+/** @type {Feature[]} */
+let features = [];
+
+/** Fetches the features. A node that cannot list them, such as an older one, still sells tickets without them. */
+export async function loadFeatures() {
+    features = await request("GET", "/shop/usher:shop-features").catch(() => []);
+}
+
+/** Returns the online payment methods. */
+export const paymentMethods = () => features.flatMap(({ plugin, payment }) => payment ? [{ plugin, ...payment }] : []);
+
+/** Returns whether buyers get their tickets by email. */
+export const sendsMail = () => features.some((one) => one.sends_mail);
+
+/** Returns the path of a route that a plugin offers, or null if none does. @param {"resend_route"|"waiting_route"} name */
+export function featureRoute(name) {
+    const feature = features.find((one) => one[name]);
+    return feature ? `/x/${feature.plugin}${feature[name]}` : null;
+}

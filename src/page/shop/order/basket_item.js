@@ -1,0 +1,65 @@
+/* One held order at the checkout, with its seats, price and questions. A basket has several if it is for several events. */
+import { request } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { publicPath } from "../../shared/paths.js";
+import { isHeld } from "../event/basket.js";
+import { amountDue, isBeingPaid } from "../payment/attempts.js";
+import { receipt } from "../receipt.js";
+import { createQuestions, fetchQuestions } from "./questions.js";
+
+/** @typedef {import("../what.js").Order} Order */
+/** @typedef {import("../what.js").ShopEvent} ShopEvent */
+
+/** Returns the path of an event's page. @param {ShopEvent} event */
+export const eventPath = (event) => publicPath(`/events/${encodeURIComponent(event.event)}`);
+
+/** Fetches the event of an order's first seat. An event that was removed has only its ID.
+ * @param {Order} order @returns {Promise<ShopEvent>} */
+export function fetchEventOf(order) {
+    return request("GET", `/shop/events/${encodeURIComponent(order.seats[0]?.event ?? "")}`)
+        .catch(() => ({ event: order.seats[0]?.event, attributes: {}, counts: {} }));
+}
+
+/** Returns the buyer's other holds that one payment can cover together with this order. @param {Order} order */
+export async function fetchOtherHolds(order) {
+    /** @type {Order[]} */
+    const orders = await request("GET", "/shop/orders");
+    const holds = orders.filter((one) => one.order !== order.order && isHeld(one) && one.customer === order.customer
+        && one.currency === order.currency && amountDue([one]) > 0);
+    const beingPaid = await Promise.all(holds.map(isBeingPaid));
+    return holds.filter((_, i) => !beingPaid[i]);
+}
+
+export class BasketItem {
+    /** The order's receipt. */
+    cost = h("div");
+    #savedAnswers = "";
+
+    /** @param {Order} order @param {ShopEvent} event @param {Map<string, import("../fields.js").Question[]>} questions */
+    constructor(order, event, questions) {
+        this.order = order;
+        this.event = event;
+        this.questions = createQuestions(order, questions);
+        this.setOrder(order);
+    }
+
+    /** Fetches what the checkout shows about an order. @param {Order} order @param {ShopEvent} [event] */
+    static async load(order, event) {
+        return new BasketItem(order, ...await Promise.all([event ?? fetchEventOf(order), fetchQuestions(order)]));
+    }
+
+    /** Replaces the order with a newer state of it. @param {Order} order */
+    setOrder(order) {
+        this.order = order;
+        fill(this.cost, receipt(order));
+    }
+
+    /** Sends the valid answers, unless the node already has them. Returns whether it sent them. */
+    async saveAnswers() {
+        const answers = this.questions?.read(), text = JSON.stringify(answers);
+        if (!answers || text === this.#savedAnswers) return false;
+        this.setOrder(await request("POST", "/shop/usher:set-answers", { order: this.order.order, answers }));
+        this.#savedAnswers = text;
+        return true;
+    }
+}

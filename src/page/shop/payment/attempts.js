@@ -1,0 +1,74 @@
+/* The requests to the plugins of payment providers (docs/guides/online-payments.md). */
+import { Problem, request } from "../../shared/api.js";
+import { publicPath } from "../../shared/paths.js";
+import { translate } from "../../shared/text.js";
+import { errorMessage } from "../event/notice.js";
+import { paymentMethods } from "../features.js";
+import { embedded } from "../frame.js";
+
+/** @typedef {import("../what.js").Order} Order */
+/** @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number }} Instructions */
+/** What a guest sees of a payment attempt.
+ * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
+ *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,
+ *   instructions?: Instructions }} Attempt */
+/** @typedef {Pick<Attempt, "provider"|"payment">} AttemptId */
+
+/** If an order's URL has this query string and a guest key, the page redirects straight to the payment page. */
+export const PAY_QUERY = "?pay";
+
+/** Returns the path of an order's page. @param {string} id */
+export const orderPath = (id) => publicPath(`/orders/${encodeURIComponent(id)}`);
+
+/** Sends a request to a provider's plugin. It is not retried, because each failed start counts as an attempt.
+ * @param {"GET"|"POST"} method @param {string} provider @param {string} path @param {object} [body]
+ * @returns {Promise<Attempt>} */
+async function callProvider(method, provider, path, body) {
+    return { provider, ...await request(method, `/x/${encodeURIComponent(provider)}/${path}`, body, { retry: false }) };
+}
+
+/** @param {AttemptId} attempt */
+export const fetchAttempt = ({ provider, payment }) => callProvider("GET", provider, `status/${encodeURIComponent(payment)}`);
+
+/** Abandons an attempt, unless it turns out to be paid. @param {AttemptId} attempt */
+export const cancelAttempt = ({ provider, payment }) =>
+    callProvider("POST", provider, `cancel/${encodeURIComponent(payment)}`, {});
+
+/** Returns the open attempt of the buyer's order, or else its newest one. Returns null unless a plugin of the shop made it.
+ * @param {Order} order @returns {Promise<AttemptId & Pick<Attempt, "status">|null>} */
+export async function latestAttempt(order) {
+    if (paymentMethods().length === 0) return null;
+    const latest = await request("GET", `/shop/usher:latest-payment?order=${encodeURIComponent(order.order)}`).catch((error) => {
+        if (error.code !== "NOPERM") throw error;
+        return {}; // The order belongs to an earlier guest of this browser.
+    });
+    return paymentMethods().some((method) => method.plugin === latest.provider) ? latest : null;
+}
+
+/** Returns whether a payment for the buyer's order is in progress. @param {Order} order */
+export const isBeingPaid = async (order) => (await latestAttempt(order))?.status === "open";
+
+/** Sends the whole window to a payment page. A frame's cookie is not valid outside the frame, so an embedded shop first passes
+ * the guest's key to its own page in the top window. The payment site never sees the key.
+ * @param {string} url The payment page. @param {string} order The ID of the order to pay. */
+export async function goToPayment(url, order) {
+    const key = embedded && (await request("GET", "/shop/key")).key;
+    open(key ? `${location.origin}${orderPath(order)}${PAY_QUERY}#${key}` : url, "_top");
+}
+
+/** Returns what is left to pay for some orders, in minor units. @param {Order[]} orders */
+export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.balance ?? order.price), 0);
+
+/** Starts one payment for the orders, and leads to the provider's page. If there is no such page, it calls `reload`.
+ * @param {string} provider @param {Order[]} orders @param {() => Promise<void>} reload */
+export async function pay(provider, orders, reload) {
+    const attempt = await callProvider("POST", provider, "pay",
+        { orders: orders.map((order) => order.order), amount: amountDue(orders) }).catch((error) => {
+        throw error instanceof Problem && error.code === "NOTREADY" ? new Problem({ ...error.json, rule: "provider" }) : error;
+    });
+    if (attempt.url) await goToPayment(attempt.url, orders[0].order); else await reload();
+}
+
+/** Returns the message for an error of `pay`, or of a request that precedes it. @param {Problem} problem */
+export const paymentError = (problem) => problem.rule === "provider" ? translate("provider-down")
+    : errorMessage(problem, (label) => label);

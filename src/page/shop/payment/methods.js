@@ -1,0 +1,64 @@
+/* The choice of a payment method, and the form that pays the balance of a booked order. */
+import { Problem } from "../../shared/api.js";
+import { h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { tabStore } from "../../shared/storage.js";
+import { localized, translate } from "../../shared/text.js";
+import { paymentMethods } from "../features.js";
+import { amountDue, pay, paymentError } from "./attempts.js";
+
+/** The value of the choice to pay at the door. No plugin can have this name. */
+export const AT_DOOR = "";
+const STORAGE_KEY = "usher-method";
+
+/** Returns a method's name. The default names of the shipped providers are translated.
+ * @param {import("../../shared/text.js").Label} label */
+function methodName(label) {
+    const key = `method-${localized(label)}`;
+    return translate(key) === key ? localized(label) : translate(key);
+}
+
+/** Creates the radio buttons for the payment methods. The buyer's last choice in this tab is selected.
+ * @param {boolean} offerDoor Whether to offer paying at the door, if every provider allows that. */
+export function createMethodChoice(offerDoor) {
+    const methods = paymentMethods(), choices = methods.map((one) => [one.plugin, methodName(one.label)]);
+    if (offerDoor && methods.every((one) => one.at_door)) choices.push([AT_DOOR, translate("at-door")]);
+    const selected = Math.max(0, choices.findIndex(([value]) => value === tabStore.getItem(STORAGE_KEY)));
+    const inputs = choices.map(([value], i) => h("input", { type: "radio", name: "method", value, checked: i === selected,
+        onchange: () => tabStore.setItem(STORAGE_KEY, value) }));
+    return {
+        element: h("fieldset", { class: "methods" }, h("legend", null, translate("payment-method")),
+            inputs.map((input, i) => h("label", { class: "choice" }, input, h("bdi", null, choices[i][1])))),
+        /** Returns the name of the chosen plugin, or AT_DOOR. */
+        value: () => choices[inputs.findIndex((input) => input.checked)][0],
+    };
+}
+
+/** Returns the form that pays the balance of a booked order, or null if there is nothing to pay online.
+ * @param {import("../what.js").Order} order @param {(message?: string) => Promise<void>} reload */
+export function createBalanceForm(order, reload) {
+    if (paymentMethods().length === 0 || (order.balance ?? 0) <= 0) return null;
+    const choice = createMethodChoice(false), price = money(amountDue([order]), order.currency);
+    const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
+    let busy = false;
+
+    /** @param {SubmitEvent} submitted */
+    async function submit(submitted) {
+        submitted.preventDefault();
+        if (busy) return;
+        busy = errorNote.hidden = true;
+        try {
+            await pay(choice.value(), [order], reload);
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            if (error.code === "CONFLICT") await reload(translate("order-changed"));
+            errorNote.textContent = paymentError(error);
+            errorNote.hidden = false;
+        } finally {
+            busy = false;
+        }
+    }
+    return h("form", { class: "card stack no-print", "aria-labelledby": "balance", onsubmit: submit },
+        h("h2", { id: "balance" }, translate("balance-due", { price })), choice.element, errorNote,
+        h("button", { class: "primary next" }, translate("pay", { price })));
+}

@@ -1,0 +1,64 @@
+/* The view of an open payment attempt. It follows the attempt until it has an outcome, and lets the buyer abandon it. */
+import { Problem } from "../../shared/api.js";
+import { h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { locale, translate } from "../../shared/text.js";
+import { sendsMail } from "../features.js";
+import { cancelAttempt, fetchAttempt, goToPayment, paymentError } from "./attempts.js";
+
+/** @typedef {import("./attempts.js").Attempt} Attempt */
+
+// Most payments arrive within seconds, and the others take minutes or days, so the interval between polls grows.
+const FIRST_POLL_MS = 1000, SLOWEST_POLL_MS = 30000;
+
+/** Inserts a space after every fourth character, as banks print numbers. @param {string} text */
+const inGroups = (text) => text.replace(/\s/g, "").replace(/.{4}(?!$)/g, "$& ");
+
+/** Returns the details that the buyer needs for a bank transfer.
+ * @param {Attempt} attempt @param {import("./attempts.js").Instructions} instructions */
+function transferDetails(attempt, { holder, iban, bic, reference, until }) {
+    const date = new Date(until).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
+    const rows = [["holder", holder], ["iban", iban && inGroups(iban)], ["bic", bic],
+        ["amount", money(attempt.amount, attempt.currency)], ["reference", reference]];
+    return [h("p", null, translate("transfer-text", { date })), h("dl", { class: "transfer" }, rows.map(([name, value]) =>
+        value && h("div", null, h("dt", null, translate(`transfer-${name}`)), h("dd", null, value))))];
+}
+
+/** Polls an attempt while `element` is on the page, and calls `ended` once it is no longer open.
+ * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} ended */
+function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
+    setTimeout(async () => {
+        const latest = element.isConnected && await fetchAttempt(attempt).catch(() => attempt);
+        if (!latest || !element.isConnected) return;
+        if (latest.status === "open") follow(attempt, element, ended, Math.min(delayMs * 1.3, SLOWEST_POLL_MS));
+        else ended(latest);
+    }, delayMs);
+}
+
+/** Creates the card for an open attempt. `ended` gets the attempt when it has an outcome, and whether the buyer abandoned it.
+ * @param {Attempt} attempt @param {boolean} isBooked Whether it pays the balance of an order that is already booked.
+ * @param {(attempt: Attempt, abandoned?: boolean) => Promise<void>} ended */
+export function createPending(attempt, isBooked, ended) {
+    const { url, instructions } = attempt, price = money(attempt.amount, attempt.currency);
+    const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
+
+    /** Runs a button's action, and shows its error. @param {() => Promise<void>} action */
+    const reporting = (action) => () => action().catch((error) => {
+        if (!(error instanceof Problem)) throw error;
+        errorNote.textContent = paymentError(error);
+        errorNote.hidden = false;
+    });
+    const element = h("section", { class: "card stack pending", "aria-labelledby": "pending" },
+        h("h2", { id: "pending" }, translate("pending")),
+        instructions ? transferDetails(attempt, instructions) : h("p", null, translate("pending-text", { price })),
+        !isBooked && h("p", { class: "soft" }, translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
+        h("div", { class: "line no-print" },
+            url && h("button", { type: "button", class: "primary",
+                onclick: reporting(() => goToPayment(url, attempt.orders[0])) }, translate("pending-continue")),
+            instructions && h("button", { type: "button", class: "primary", onclick: () => print() }, translate("print")),
+            h("button", { type: "button", onclick: reporting(async () => ended(await cancelAttempt(attempt), true)) },
+                translate("pending-cancel"))),
+        !isBooked && h("p", { class: "soft small no-print" }, translate("pending-cancel-text")));
+    follow(attempt, element, ended);
+    return element;
+}

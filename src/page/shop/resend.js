@@ -1,0 +1,32 @@
+/* The form with which a buyer asks for their tickets to be mailed again. */
+import { Problem, request } from "../shared/api.js";
+import { h } from "../shared/dom.js";
+import { language, translate } from "../shared/text.js";
+import { errorMessage } from "./event/notice.js";
+import { featureRoute } from "./features.js";
+import { emailField } from "./fields.js";
+
+/** Returns the form, or null if no plugin offers it. Its confirmation does not reveal whether the address has tickets.
+ * @param {string} [address] The address to fill in. */
+export function createResendForm(address) {
+    const route = featureRoute("resend_route");
+    if (!route) return null;
+    const email = emailField(address), status = h("p", { role: "status" });
+
+    /** @param {SubmitEvent} submitted */
+    const submit = async (submitted) => {
+        submitted.preventDefault();
+        status.textContent = "";
+        if (email.validate()) return email.input.focus();
+        try {
+            await request("POST", route, { email: email.read(), language: language() }, { retry: false });
+            status.textContent = translate("resend-done", { email: email.read() });
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            status.textContent = errorMessage(error, (label) => label);
+        }
+    };
+    return h("details", { class: "resend no-print" }, h("summary", null, translate("resend")),
+        h("form", { class: "stack", novalidate: true, onsubmit: submit }, email.element,
+            h("button", null, translate("form-send")), status));
+}
