@@ -98,6 +98,7 @@ local function deny_used_ticket(order, event, admitted, place, one)
             or "each ticket can be used only once; admit --undo reverts a check-in" }
 end
 
+--- Records that the order's `places` have entered the event. Rejects the request if any of them already has.
 local function check_in(tx, req, event, places)
     local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do
@@ -168,6 +169,7 @@ local function report(tx, req, order, event, places)
     return status
 end
 
+--- Implements `admit`: checks in an order's tickets, or undoes that with --undo, and returns the admission status.
 local function admit(tx, req)
     check_request(req, req.order)
     local event = event_of(req)
@@ -190,6 +192,7 @@ local function scan_ticket(tx, req, order, position, place)
     scans().write(tx, order, { [position] = { at = tx.now, door = req.door } })
 end
 
+--- Undoes the check-in of the ticket at `position` in the order, whether it was scanned or admitted by seat.
 local function undo_scan(tx, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     if entry and entry.scanned then
@@ -205,6 +208,7 @@ local function ticket_place(order, position)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = 1 }
 end
 
+--- Adds the scanned ticket's seat and type to an admission status, and returns it.
 local function with_ticket(status, place)
     status.ticket = { seat = (place.seat or place.area).label, type = place.type }
     return status
@@ -215,6 +219,7 @@ local function whole_order(req, order)
     return { order = order, seats = {}, event = req.event, door = req.door, undo = req.undo }
 end
 
+--- Implements `scan`: checks in the ticket with this code, or the whole order if the code identifies an order.
 local function scan(tx, req)
     local order, position = scans().find(tx, req.code)
     if not position then return admit(tx, whole_order(req, order)) end
@@ -231,6 +236,7 @@ local function scan(tx, req)
     return with_ticket(report(tx, req, order, place.event, { place }), place)
 end
 
+--- Returns the response to a retried `scan`, without checking anyone in again.
 local function repeat_scan(tx, req)
     local order, position = scans().find(tx, req.code)
     if not position then return admission_status(tx, order, event_of(whole_order(req, order))) end

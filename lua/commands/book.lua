@@ -117,6 +117,7 @@ end
 -- The module is loaded on use, because a copy of this file must load on older nodes.
 local function answers() return require "engine.answers" end
 
+--- Implements `hold`, which reserves seats for a limited time.
 local function hold(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
     local ok, order = pcall(tx.take, tx,
@@ -131,6 +132,7 @@ local function with_payment(req, options)
     return options
 end
 
+--- Implements `book`, which books seats without a hold.
 local function book(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
     if (req.set_price or req.booked_at) and tx.user.access ~= "operator" and tx.user.access ~= "admin" then
@@ -144,6 +146,7 @@ end
 
 -- ---- best ---------------------------------------------------------------------
 
+--- Returns the events in a comma-separated list of IDs. Rejects unknown and repeated IDs.
 local function events_of(tx, text)
     local out, seen = {}, {}
     for id in (text .. ","):gmatch("([^,]*),") do
@@ -173,6 +176,7 @@ local function deny_best(req, reason, why)
             or "try fewer seats, another category, or --split" }
 end
 
+--- Implements `best`, which holds or books the best available seats, or standing places if no seats fit.
 local function best(tx, req)
     local count, types = req.count, nil
     if #(req.tickets or {}) > 0 then count, types = helpers.party(count, req.tickets) end
@@ -200,6 +204,7 @@ end
 
 -- ---- extend and confirm ---------------------------------------------------------
 
+--- Implements `extend`, which postpones the expiry of a hold. With --until, an operator bypasses the rules.
 local function extend(tx, req)
     local order = req.order
     helpers.need_live(order)
@@ -235,6 +240,7 @@ local function check_late(tx, order)
             or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
+--- Books a held order. A hold that has expired is taken again, if a late confirmation is allowed.
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
     if req.answers and order.status == "held" and not has_expired(tx, order) then
@@ -318,6 +324,7 @@ local LIMIT = "The request exceeds a limit of the policy."
 local DENIED = "A rule rejects the request, or the event is closed."
 local TAKEN = "A seat is not free, or an area is full. The error suggests alternatives if there are any."
 
+--- Wraps a command's function so that it first rejects metadata that is not a JSON object.
 local function object_metadata(run)
     return function(tx, req)
         if req.metadata then helpers.object_text(req.metadata, "metadata") end

@@ -2,12 +2,14 @@
 local plan = require "engine.seating_plan"
 local helpers = require "engine.order_helpers"
 
+--- Returns the description of one chart for a response.
 local function summary_of(tx, id)
     local chart = tx:chart(id)
     return { chart = id, seats = chart.seats, rows = chart.rows, areas = chart.areas,
         categories = json.list(chart.categories) }
 end
 
+--- Implements `charts`, which returns one page of chart summaries.
 local function charts(tx, req)
     local ids, list = tx:charts(req.after, helpers.LIST_MAX), {}
     for i, id in ipairs(ids) do list[i] = summary_of(tx, id) end

@@ -6,6 +6,7 @@ local function code_data() return require "engine.code_data" end
 
 local LIST_MAX = 200
 
+--- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
 local function set_code(tx, req)
     local percent = req.percent and (tonumber(req.percent) or req.percent)
     local events = {}
@@ -33,6 +34,7 @@ local function names_after(tx, after)
     return names
 end
 
+--- Implements `codes`, which describes one code or returns one page of all codes.
 local function list_codes(tx, req)
     if req.code then
         return json.list { code_data().describe(tx, code_data().normalize(req.code))

@@ -1,6 +1,7 @@
 --- The command `complete-argument`. Completion functions of a policy's commands can only run inside the policy.
 local helpers = require "engine.order_helpers"
 
+--- Returns the values that a command's own completion function suggests for an argument that starts with req.prefix.
 local function complete(tx, req)
     local words, own = json.list {}, tx:completion(req.name, req.argument)
     for _, word in ipairs(own and own(tx, req.prefix) or {}) do

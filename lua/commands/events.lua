@@ -13,11 +13,13 @@ local function zones() return require "engine.time_zone" end
 
 local function shown(value) return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60) end
 
+--- Rejects the request because the event attribute `start` is not a valid time.
 local function deny_start(start, hint)
     deny { code = "BADARG", message = ("the attribute start is not a valid time: '%s'"):format(shown(start)),
         hint = hint or START_HINT }
 end
 
+--- Rejects the request if `zone`, given in the named event attribute, is not a known time zone.
 local function check_zone(attribute, zone)
     local known, message, _, hint = zones().check(shown(zone))
     if not known then
@@ -25,6 +27,7 @@ local function check_zone(attribute, zone)
     end
 end
 
+--- Rejects a numeric start time unless it is a plausible number of milliseconds since 1970.
 local function check_numeric_start(start)
     local ms = math.tointeger(start)
     if start >= SECONDS_MIN and start < SECONDS_MAX then
@@ -140,6 +143,7 @@ local function describe_event(tx, ev)
     }
 end
 
+--- Implements `add-event`. The response includes any notes from reading a seating plan.
 local function add_event(tx, req)
     if tx:event(req.id) then
         deny { code = "CONFLICT", message = ("event '%s' already exists"):format(req.id),
@@ -179,6 +183,7 @@ local function change_chart(tx, req)
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
+--- Implements `set-event`, which changes an event's attributes, rules or chart.
 local function set_event(tx, req)
     if not (req.attributes or req.merge or req.rules or req.chart) then
         deny { code = "BADARG", message = "nothing to set",
@@ -197,6 +202,7 @@ local function set_event(tx, req)
     return req.event
 end
 
+--- Returns a command function that opens (true) or closes (false) an event for sales.
 local function set_open(open)
     return function(tx, req)
         if (req.event.status == "open") ~= open then tx:event_set(req.event, { open = open }) end
@@ -245,6 +251,7 @@ local function remove_event(tx, req)
     return { event = id, removed = true, cancelled = ended }
 end
 
+--- Implements `events`, which returns one page of events.
 local function events(tx, req)
     local list = tx:events(req.after, helpers.LIST_MAX)
     local last = list[#list]

@@ -6,6 +6,7 @@ local helpers = require "engine.order_helpers"
 local CHANGED_MAX = 20000
 local STATES = { "waiting", "failing", "dead" }
 
+--- Rejects the request unless the user is an admin. `what` names the action in the message.
 local function need_admin(tx, what)
     if tx.user.access ~= "admin" then deny { code = "NOPERM", message = what .. " needs access `admin`" } end
 end
@@ -20,6 +21,7 @@ local function queue_for(tx, name)
     return name:find("/", 1, true) and name or "policy/" .. name
 end
 
+--- Implements `enqueue`, which adds a job unless it duplicates an existing one.
 local function enqueue(tx, req)
     local queue = queue_for(tx, req.name)
     local options = { at = req.at, delay = req.delay, key = req.key, attempts = req.attempts }
@@ -102,17 +104,20 @@ end
 
 local actions = {}
 
+--- Implements `jobs list`, which lists the queues, or the jobs in the state given with --state.
 function actions.list(tx, req)
     if req.state then return list_jobs(tx, req.target or "", req.state, req.after) end
     return queues_in(tx, req.target or "")
 end
 
+--- Implements `jobs show`, which returns one job with its data.
 function actions.show(tx, req)
     need_admin(tx, "showing a job's data")
     if not req.target then deny { code = "BADARG", message = "`jobs show` needs a job's ID" } end
     return find(tx, req.target)
 end
 
+--- Implements `jobs retry`, which makes failing and dead jobs run again.
 function actions.retry(tx, req)
     if req.state == "waiting" then
         deny { code = "BADARG", message = "only failing and dead jobs can be retried" }
@@ -120,6 +125,7 @@ function actions.retry(tx, req)
     return change(tx, req, { "failing", "dead" })
 end
 
+--- Implements `jobs drop`, which deletes jobs. It needs a target or a state, so that it cannot delete all by accident.
 function actions.drop(tx, req)
     need_admin(tx, "`jobs drop`")
     if (req.target or "") == "" and not req.state then
@@ -129,6 +135,7 @@ function actions.drop(tx, req)
     return change(tx, req, STATES)
 end
 
+--- Pauses or resumes the selected queues, according to req.action, and lists them.
 function actions.pause(tx, req)
     local scope = req.target or ""
     if is_id(scope) or req.state then
@@ -153,6 +160,7 @@ end
 local OUTCOME_FIELDS = { queue = "string", id = "string", attempt = "number", error = "string?", last = "boolean?",
     repeat_ms = "number?" }
 
+--- Rejects a job outcome whose fields do not have the types in OUTCOME_FIELDS, where "?" means optional.
 local function check_outcome(outcome)
     if type(outcome) ~= "table" then deny { code = "BADARG", message = "an outcome must be a JSON object" } end
     for field, kind in pairs(OUTCOME_FIELDS) do
@@ -190,6 +198,7 @@ local function record(tx, outcome)
     return true
 end
 
+--- Implements `finish-jobs`, which records the outcomes of job attempts and returns how many it recorded.
 local function finish(tx, req)
     local outcomes, recorded = json.decode(req.outcomes), 0
     if type(outcomes) ~= "table" or not json.is_list(outcomes) or #outcomes > helpers.LIST_MAX then

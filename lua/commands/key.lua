@@ -3,6 +3,7 @@
 local PREFIX = "\1key:"
 local LEVELS = { "public", "client", "operator", "admin" }
 
+--- Calls visit(storage_key, record) for every stored API key.
 local function each(tx, visit)
     local after
     repeat
@@ -12,6 +13,7 @@ local function each(tx, visit)
     until #keys < 100
 end
 
+--- Returns the storage key of the API key with this name, or nil.
 local function find(tx, name)
     local stored_key
     each(tx, function(key, value) if value.name == name then stored_key = key end end)
@@ -24,6 +26,7 @@ end
 
 local actions = {}
 
+--- Implements `key create`. It stores only the hash, so the response is the only place where the key appears.
 function actions.create(tx, req)
     need_name(req)
     if find(tx, req.name) then
@@ -36,6 +39,7 @@ function actions.create(tx, req)
     return { name = req.name, access = access, key = secret }
 end
 
+--- Implements `key revoke`, which deletes an API key by name.
 function actions.revoke(tx, req)
     need_name(req)
     local stored_key = find(tx, req.name)
@@ -44,6 +48,7 @@ function actions.revoke(tx, req)
     return { name = req.name, revoked = true }
 end
 
+--- Implements `key list`, which returns the records of all API keys sorted by name.
 function actions.list(tx)
     local list = json.list {}
     each(tx, function(_, value) list[#list + 1] = value end)

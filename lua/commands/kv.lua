@@ -9,6 +9,7 @@ local function value_of(text)
     return text
 end
 
+--- Returns `text` if it is a valid key, and rejects the request otherwise.
 local function key_of(text)
     if text == "" or #text > 512 or text:find("[%c]") then
         deny { code = "BADARG", message = "a key must have 1 to 512 bytes and no control characters" }
@@ -16,6 +17,7 @@ local function key_of(text)
     return text
 end
 
+--- Implements `set`, which stores a value, or deletes the key if no value is given.
 local function set(tx, req)
     local key = key_of(req.key)
     local value = req.value and value_of(req.value)
@@ -41,6 +43,7 @@ local INTERNAL = {
     { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },
 }
 
+--- Returns true if a key holds Usher's own data for waiting lists or webhooks.
 local function is_internal(tx, key)
     if key:sub(1, 1) ~= "w" then return false end
     for _, entry in ipairs(INTERNAL) do
@@ -52,6 +55,7 @@ end
 --- The share of the transaction's budget, in percent, after which `keys` ends a page early.
 local USED_MAX = 50
 
+--- Implements `keys`, which returns one page of keys. Usher's own keys are hidden unless the prefix selects them.
 local function keys(tx, req)
     local prefix, list, after = req.prefix, {}, req.after
     if prefix:find "^\1" then return helpers.list(list, false) end -- private data, such as the hashes of API keys

@@ -1,6 +1,7 @@
 --- The command `lookup-orders`, which reads several orders in one request. `search` uses it to read its matches.
 local helpers = require "engine.order_helpers"
 
+--- Returns the orders with the given IDs, omitting those that do not exist.
 local function lookup_orders(tx, req)
     local ids, found = req.orders or {}, json.list {}
     if #ids > helpers.LIST_MAX then

@@ -35,6 +35,7 @@ local function read_pairs(order, seats)
     return rest, found, got
 end
 
+--- Implements `move`, which replaces some of an order's seats. Check-ins and answers move with their tickets.
 local function move(tx, req)
     local order = req.order
     helpers.need_live(order)
@@ -124,6 +125,7 @@ local function set_seats(tx, req)
     error(add_alternatives(tx, order, seats, answer), 0)
 end
 
+--- Implements `swap`, which exchanges one seat between two orders. Check-ins stay with their orders.
 local function swap(tx, req)
     if req.order == req.other then
         deny { code = "BADARG", message = "cannot swap an order with itself" }
@@ -140,6 +142,7 @@ local function swap(tx, req)
     return { orders = json.list { one, two } }
 end
 
+--- Implements `split`, which moves some of an order's seats and their check-ins to a new order.
 local function split(tx, req)
     helpers.need_live(req.order)
     local rest, found = helpers.without(req.order, req.seats)

@@ -3,6 +3,7 @@ local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
+--- Returns the request's page size, and rejects one that is out of range.
 local function limit_of(req)
     if req.limit and (req.limit < 1 or req.limit > helpers.LIST_MAX) then
         deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(helpers.LIST_MAX) }
@@ -10,6 +11,7 @@ local function limit_of(req)
     return req.limit or helpers.LIST_MAX
 end
 
+--- Returns the command line that lists the next page, which starts after the order `last`.
 local function next_command(req, last)
     local words = { req.mine and "my-orders " .. req.customer or "orders" }
     local function add(name, value)
@@ -24,6 +26,7 @@ local function next_command(req, last)
     return table.concat(words, " ")
 end
 
+--- Returns one page of the orders that match the request's filters.
 local function orders(tx, req)
     local filter = { customer = req.customer, event = req.event, status = req.status,
         since = req.since, after = req.after, limit = limit_of(req) }
@@ -31,6 +34,7 @@ local function orders(tx, req)
     return helpers.list(list, more, more and next_command(req, list[#list].id))
 end
 
+--- Returns the names of a list of rules.
 local function names_of(rules)
     local out = json.list {}
     for i, rule in ipairs(rules or {}) do out[i] = rule.name end
@@ -89,6 +93,8 @@ end
 
 local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
+--- Implements `forget`, which replaces a customer's ID with a random one and removes them from waiting lists and
+--- queues.
 local function forget(tx, req)
     local name = {}
     for i = 1, 20 do

@@ -8,6 +8,7 @@ local function reject_guest(tx)
     if tx.user.guest then deny { code = "NOPERM", message = "guests cannot record payments or refunds" } end
 end
 
+--- Implements `pay`, which records a payment for an order. More than the balance needs --overpay.
 local function pay(tx, req)
     reject_guest(tx)
     local order, balance = req.order, req.order.balance
@@ -27,6 +28,7 @@ local function account_of(entry)
         already = entry.already }
 end
 
+--- Implements `refund`, which records a refund. Returns the order, or only its account if the order has been deleted.
 local function refund(tx, req)
     reject_guest(tx)
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
@@ -35,6 +37,7 @@ local function refund(tx, req)
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end
 
+--- Returns the response to a retried `refund`, from the order's newest ledger entry.
 local function refund_again(tx, req)
     local entries = tx:ledger(req.order)
     return account_of(entries[#entries])
@@ -42,6 +45,7 @@ end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 
+--- Returns the command line that lists the next page of the ledger.
 local function next_command(req, after)
     local words = { req.owed and "ledger --owed" or "ledger" }
     for _, name in ipairs { "from", "to", "limit" } do
@@ -50,6 +54,7 @@ local function next_command(req, after)
     return ("%s --after %d"):format(table.concat(words, " "), after)
 end
 
+--- Implements `ledger`, which returns an order's entries or, for operators, one page of all entries.
 local function ledger(tx, req)
     if req.order then
         if req.from or req.to or req.after or req.limit or req.owed then

@@ -10,6 +10,7 @@ local function prefix_of(tx, plugin)
     return "\1plugin-data/" .. plugin .. "/"
 end
 
+--- Returns `key`, or rejects it if it is shorter than `shortest` bytes or too long.
 local function checked_key(key, shortest)
     if #key < shortest or #key > KEY_BYTES_MAX then
         deny { code = "BADARG", message = ("a key must have 1 to %d bytes"):format(KEY_BYTES_MAX) }
@@ -17,10 +18,12 @@ local function checked_key(key, shortest)
     return key
 end
 
+--- Returns the value of one of a plugin's own keys.
 local function get(tx, req)
     return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, 1)) }
 end
 
+--- Stores or deletes one of a plugin's own keys. Only an installed plugin can store a value.
 local function set(tx, req)
     local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
     if value ~= nil and tx:get("\1plugin/" .. req.plugin) == nil then
@@ -30,6 +33,7 @@ local function set(tx, req)
     return { key = req.key }
 end
 
+--- Returns one page of a plugin's own keys, without their internal prefix.
 local function keys(tx, req)
     local prefix = prefix_of(tx, req.plugin)
     local list = tx:keys(prefix .. checked_key(req.prefix or "", 0), req.after and prefix .. checked_key(req.after, 0),

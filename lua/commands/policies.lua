@@ -20,6 +20,7 @@ local function files_of(source)
     return files
 end
 
+--- Returns the newest policy version and its record, or 0 if none has been deployed.
 local function newest(tx)
     local record = tx:policy_record()
     return record and record.version or 0, record
@@ -47,6 +48,7 @@ local function same_files(a, b)
     return true
 end
 
+--- Returns a response that describes a policy version, with the fields in `extra` added.
 local function version_response(tx, version, extra)
     local record = tx:policy_record(version)
     local out = { version = version, sha256 = record.sha256, author = record.author, time = record.time }
@@ -54,6 +56,7 @@ local function version_response(tx, version, extra)
     return out
 end
 
+--- Deploys `files` as a new policy version, unless they equal the active version.
 local function put(tx, req, files, extra)
     local before = expect(tx, req)
     if before > 0 and same_files(files, tx:policy_files(before)) then
@@ -92,11 +95,13 @@ local function restored(tx, req, version)
     return req.version or version > 0 and tx:policy_record(version) and previous(tx, version) or nil
 end
 
+--- Returns the files of a policy version, or nil if it is not stored. Version 0 is the default policy.
 local function content(tx, version)
     if version == 0 then return { ["policy.lua"] = tx:policy_default()["policy.lua"] } end
     return tx:policy_record(version) and tx:policy_files(version) or nil
 end
 
+--- Deploys the files of an earlier policy version as a new version.
 local function rollback(tx, req)
     local version = newest(tx)
     if version == 0 then
@@ -119,6 +124,7 @@ end
 -- Other policies may have been deployed since the first request. The response describes the newest version that has
 -- these files, or the one after --expect. It names no version if none of them is still stored.
 
+--- Returns the newest stored version with exactly these files, near --expect if that is given, or nil.
 local function version_with(tx, req, files)
     local last = newest(tx)
     local from, to = last, math.max(1, last - VERSIONS_STORED + 1)
@@ -129,6 +135,7 @@ local function version_with(tx, req, files)
     end
 end
 
+--- Returns the response to a retried deployment, by finding the version that it created.
 local function repeated_response(tx, req, files, extra)
     local version = files and version_with(tx, req, files)
     if not version then return { already = true } end
@@ -137,6 +144,7 @@ end
 
 local function deploy_again(tx, req) return repeated_response(tx, req, files_of(req.source)) end
 
+--- Returns the response to a retried rollback, without deploying anything.
 local function rollback_again(tx, req)
     local to = req.version or req.expect and restored(tx, req, req.expect)
     return repeated_response(tx, req, to and content(tx, to), { restored = to })
@@ -177,6 +185,7 @@ local function default_files(tx)
     return files
 end
 
+--- Implements `policies`, which returns one version with its files, or lists the stored versions.
 local function policies(tx, req)
     local last = newest(tx)
     if req.version == 0 then

@@ -11,6 +11,7 @@ end
 -- Returns the ticket types that the policy declares, or else those in its price list.
 local function types_of(settings) return settings.types or policy.ticket_types[settings.price] or {} end
 
+--- Returns an event's price for each category, without a ticket type and with each type.
 local function prices(tx, event, settings)
     local out = json.list {}
     for _, place in ipairs(settings.price and event:samples() or {}) do

@@ -21,6 +21,7 @@ local function release_some(tx, order, places)
     return order
 end
 
+--- Ends an order as `how` ("released" or "cancelled"), or only the listed `seats` if there are any.
 local function finish(tx, order, how, seats)
     if order.status == how and #seats == 0 then return helpers.with(tx, order, { already = true }) end
     helpers.need_live(order)

@@ -4,6 +4,7 @@ local helpers = require "engine.order_helpers"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
 
+--- Implements `reserve`, which holds seats until a fixed deadline, regardless of the policy's limit on holds.
 local function reserve(tx, req)
     if not req["until"] then
         deny { code = "BADARG", message = "a reservation needs a deadline",
@@ -46,6 +47,7 @@ local function mark_cancelled(tx, event)
     end
 end
 
+--- Implements `cancel-orders`, which cancels the next batch of an event's orders. The response says where to continue.
 local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }

@@ -26,6 +26,7 @@ local function list_tickets(tx, req)
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end
 
+--- Returns the event, seat and order status that a ticket code belongs to.
 local function find_ticket(tx, req)
     local order, position = scans().find(tx, req.code)
     if not position then return { order = order.id, status = order.status } end

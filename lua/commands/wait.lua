@@ -14,6 +14,7 @@ local function tickets_of(types)
     return out
 end
 
+--- Returns the response for one waiting list entry. `place` is its position in the list.
 local function wait_status(event, wait, place)
     return { event = event.id, customer = wait.customer, count = wait.count, category = wait.category,
         tickets = tickets_of(wait.types), place = place, since = wait.at }
@@ -21,6 +22,8 @@ end
 
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
 
+--- Validates the party size and category of a waiting list request, and expands its tickets into req.count and
+--- req.types.
 local function check(req)
     local untyped = req.count
     if #(req.tickets or {}) > 0 then req.count, req.types = helpers.party(req.count, req.tickets) end
@@ -87,6 +90,7 @@ local function wait(tx, req)
     return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
 end
 
+--- Implements `waits`, which returns one page of an event's waiting list, or one customer's entry.
 local function waits(tx, req)
     if req.customer then
         local one, place = waiting_list.find(tx, req.event, req.customer)
@@ -101,6 +105,7 @@ local function waits(tx, req)
     return helpers.list(list, more, more and ("waits %s --after %d"):format(req.event.id, last))
 end
 
+--- Implements `unwait`, which removes a customer from an event's waiting list.
 local function unwait(tx, req)
     local one = waiting_list.find(tx, req.event, req.customer)
     if not one then

@@ -2,6 +2,7 @@
 
 local FAILURES_SHOWN = 20
 
+--- Calls `cancel-orders` until it is done, reporting progress, and returns the totals.
 local function cancel_event(ctx, req)
     local total, after = { event = req.event, cancelled = 0, failed = json.list(), failed_count = 0 }, nil
     repeat

@@ -15,6 +15,7 @@ local function status()
     return s
 end
 
+--- Formats a numeric version such as 1002003 as "1.2.3".
 local function version_text(number)
     return ("%d.%d.%d"):format(number // 1000000, number // 1000 % 1000, number % 1000)
 end

@@ -38,6 +38,8 @@ Items.__index = Items
 
 local function new_items(prefix) return setmetatable({ list = json.list(), prefix = prefix, seen = {} }, Items) end
 
+--- Adds a completion candidate if it matches the typed prefix and is new. `open` means that the word continues after
+--- it.
 function Items:add(text, help, open)
     text = tostring(text)
     if starts(text, self.prefix) and not self.seen[text] and #self.list < CANDIDATES_MAX then
@@ -50,6 +52,7 @@ end
 
 local by_type = {}
 
+--- Returns the text to show beside an event's ID: its title if it has one, and otherwise its status.
 local function title_of(event)
     local attributes = event.attributes
     if type(attributes) ~= "table" then return event.status end
@@ -57,16 +60,19 @@ local function title_of(event)
     return title and tostring(title) or event.status
 end
 
+--- Adds the event IDs to the completion candidates.
 function by_type.event(items)
     for _, event in ipairs(usher.call "events" or {}) do
         if event.event then items:add(event.event, title_of(event)) end
     end
 end
 
+--- Adds the chart IDs to the completion candidates.
 function by_type.chart(items)
     for _, chart in ipairs(usher.call "charts" or {}) do items:add(chart.chart, ("%d seats"):format(chart.seats)) end
 end
 
+--- Returns an order's first six places as one short line.
 local function seats_text(order)
     local parts = {}
     for i, seat in ipairs(order.seats or {}) do
@@ -79,6 +85,7 @@ local function seats_text(order)
     return table.concat(parts, " ")
 end
 
+--- Adds the IDs of the orders whose status suits the command to the completion candidates.
 function by_type.order(items, line)
     local wanted = ORDER_STATUSES[line.command.name]
     for _, order in ipairs(usher.call "orders" or {}) do
@@ -88,12 +95,14 @@ function by_type.order(items, line)
     end
 end
 
+--- Adds the customers of existing orders to the completion candidates.
 function by_type.customer(items)
     for _, order in ipairs(usher.call "orders" or {}) do
         if order.customer then items:add(order.customer) end
     end
 end
 
+--- Adds node addresses to the completion candidates: the members, or for add-node the profile's other nodes.
 function by_type.node(items, line)
     local members = {}
     for _, member in ipairs(usher.nodes() or {}) do members[member.address] = member end
@@ -107,6 +116,7 @@ function by_type.node(items, line)
     table.sort(items.list, function(a, b) return a.text < b.text end)
 end
 
+--- Adds the values of a boolean argument to the completion candidates.
 function by_type.bool(items)
     items:add("true")
     items:add("false")
@@ -121,6 +131,7 @@ local function event_of(line)
     return line.options.event
 end
 
+--- Adds an order's seats to the completion candidates, and returns the event of its first place.
 local function seats_of_order(items, id)
     local order = usher.order { id }
     for _, seat in ipairs(order and order.seats or {}) do
@@ -129,6 +140,8 @@ local function seats_of_order(items, id)
     return order and order.seats and order.seats[1] and order.seats[1].event
 end
 
+--- Adds an event's seats and areas to the candidates, each prefixed with `before`. `wanted` is an optional set of
+--- statuses.
 local function seats_of_event(items, event, wanted, before)
     local view = event and usher.seats { event, full = true }
     for _, row in ipairs(view and view.rows or {}) do
@@ -143,6 +156,7 @@ local function seats_of_event(items, event, wanted, before)
     end
 end
 
+--- Adds seat labels to the completion candidates, from the order or the event that the line names.
 function by_type.seat(items, line)
     local event, before = event_of(line), ""
     local range, order = items.prefix:match("^(.+%.%.)"), nil
@@ -164,6 +178,7 @@ function by_type.seat(items, line)
     end
 end
 
+--- Adds the categories of the event that the line names to the completion candidates.
 function by_type.category(items, line)
     local event = event_of(line)
     local whole = event and usher.event { event }
@@ -179,6 +194,7 @@ local function keys(items)
     end
 end
 
+--- Adds the IDs of running tasks to the completion candidates.
 local function tasks(items)
     for _, task in ipairs(usher.ps() or {}) do items:add(task.id, ("%s %s"):format(task.name, task.state)) end
 end
@@ -197,6 +213,7 @@ local function own_words(command, argument, prefix)
     return (usher.complete_argument { name = command.name, argument = argument.name, prefix = prefix })
 end
 
+--- Adds the possible values of an argument to `items`, if the user may run the command.
 local function candidates(argument, line, items)
     if not node.may(line.command.name) then return end
     local list = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
@@ -209,6 +226,7 @@ local function candidates(argument, line, items)
     if (argument.default or "") ~= "" then items:add(argument.default, "default") end
 end
 
+--- Returns a one-line hint with an argument's name, type and help.
 local function describe(argument)
     local name = argument.option and "--" .. argument.name or argument.name
     return ("%s: %s%s"):format(name, argument.type, argument.help and ", " .. argument.help or "")
@@ -246,6 +264,7 @@ local COMMON = {
     { name = "dry-run", type = "bool", option = true, help = "show what would happen, without changing anything" },
 }
 
+--- Adds the options that the line can still take to the completion candidates.
 local function complete_options(line, items)
     local function add(argument)
         if argument.option and (argument.many or line.options[argument.name] == nil) then
@@ -258,6 +277,7 @@ local function complete_options(line, items)
     end
 end
 
+--- Adds the command names to the completion candidates, and the aliases too once something has been typed.
 local function complete_command(items)
     for _, definition in ipairs(node.commands()) do items:add(definition.name, definition.summary) end
     for _, definition in ipairs(items.prefix ~= "" and node.commands() or {}) do
@@ -265,6 +285,7 @@ local function complete_command(items)
     end
 end
 
+--- Returns the candidates for the last word of a command line, the position of that word, and a hint.
 local function complete(text)
     local words = split(text)
     local last = words[#words]

@@ -1,6 +1,7 @@
 --- The command `help`, which lists the commands and explains how to use each.
 local node = ...
 
+--- Returns an aligned table of a command's arguments, with their types and help.
 local function argument_lines(definition)
     local lines, width = {}, 0
     for _, argument in ipairs(definition.args) do width = math.max(width, #argument.name) end
@@ -39,6 +40,7 @@ local function wrap(text)
     end))
 end
 
+--- Returns the full help text of one command.
 local function help_one(definition)
     local parts = { definition.usage, definition.summary }
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
@@ -49,6 +51,7 @@ local function help_one(definition)
     return table.concat(parts, "\n")
 end
 
+--- Returns one summary line for each command in a group, or for all if `group` is nil. Returns nil if there are none.
 local function help_group(group)
     local lines = {}
     for _, definition in ipairs(node.commands()) do
@@ -64,6 +67,7 @@ local GROUPS = { "events", "orders", "values", "policy", "cluster", "scripts", "
 local PLACE = { classic = #GROUPS + 2 }
 for i, name in ipairs(GROUPS) do PLACE[name] = i end
 
+--- Returns the overview that lists the command names by group.
 local function help_all()
     local groups, names = {}, {}
     for _, definition in ipairs(node.commands()) do
@@ -119,6 +123,7 @@ on, every, check, append, log.info, command
                      for node scripts: hooks, timers, checks, files, logging and new commands]],
 }
 
+--- Returns the command, alias or group whose name is most similar to `topic`, or nil if none is close.
 local function nearest(topic)
     local best, best_distance = nil, math.max(1, #topic // 3) + 1
     for _, definition in ipairs(node.commands()) do
@@ -130,12 +135,14 @@ local function nearest(topic)
     return best
 end
 
+--- Returns the error values for an unknown help topic, with a suggestion if there is a similar one.
 local function unknown(topic)
     local near = nearest(topic:lower())
     return nil, ("there is no command or group `%s`"):format(topic), "NOTFOUND",
         near and ("did you mean `%s`?"):format(near) or "`help` lists all commands"
 end
 
+--- Returns the commands, groups and help topics that start with `prefix`.
 local function complete(_, prefix)
     local list, seen = {}, {}
     for _, definition in ipairs(node.commands()) do

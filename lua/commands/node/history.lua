@@ -1,5 +1,6 @@
 --- Commands that the console runs itself. They are defined here only so that help and completion know them.
 
+--- Returns a command function that always fails, saying that the command only works in the console.
 local function console_only_error(name, text)
     return function() return nil, ("`%s` only works in the console: %s"):format(name, text), "BADARG" end
 end

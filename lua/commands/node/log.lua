@@ -13,11 +13,13 @@ local function shorten(word)
     return word:sub(1, to) .. "..."
 end
 
+--- Formats an argument for display: in quotes if it is empty or has spaces, and otherwise shortened.
 local function quoted(word)
     if word:find("%s") or word == "" then return "'" .. word .. "'" end
     return shorten(word)
 end
 
+--- Formats a logged transaction as a command line, followed by its error code if it failed.
 local function text_of(transaction)
     local words = { transaction.command }
     for _, word in ipairs(transaction.words) do words[#words + 1] = quoted(word) end
@@ -72,6 +74,7 @@ local function range_of(text, oldest, newest, limit)
     return first, last
 end
 
+--- Streams the log's rows from index `from` on as entries commit. It returns only with an error.
 local function follow(ctx, from)
     local feed <close> = node.feed("commits")
     while true do
@@ -88,6 +91,7 @@ local function follow(ctx, from)
     end
 end
 
+--- Implements `log`, which returns a range of decoded entries, or streams them with --follow.
 local function log(ctx, req)
     local oldest, newest = node.log_range()
     local limit = req.limit or 20

@@ -92,6 +92,7 @@ local function wait_until(check)
     end
 end
 
+--- Returns "voter" or "learner" for the member at `address`, or nil if there is none.
 local function role_of(address)
     for _, member in ipairs(node.members()) do
         if member.address == address then return member.voter and "voter" or "learner" end
@@ -101,6 +102,7 @@ end
 
 -- ---- --dry-run -----------------------------------------------------------------------------
 
+--- Returns a row that shows the quorum and fault tolerance of a cluster in the situation that `when` describes.
 local function case(when, voters, reachable)
     local quorum = quorum_of(voters)
     return {
@@ -140,6 +142,8 @@ local function print_forecast(ctx, plus, minus, lost)
         describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
 end
 
+--- Returns 1 if the member at `address` is a reachable voter and 0 otherwise, and the member. Returns nil for a
+--- non-member.
 local function reachable_of(address)
     for _, member in ipairs(node.members()) do
         if member.address == address then return member.voter and member.reachable and 1 or 0, member end
@@ -147,6 +151,7 @@ local function reachable_of(address)
     return nil
 end
 
+--- Returns the error values for an address that is not a member.
 local function no_member(address)
     local names = {}
     for _, member in ipairs(node.members()) do names[#names + 1] = member.address end
@@ -156,6 +161,7 @@ end
 
 -- ---- The commands --------------------------------------------------------------------------
 
+--- Returns the members' addresses, for tab completion.
 local function complete_member()
     local list = {}
     for _, member in ipairs(node.members()) do list[#list + 1] = member.address end
@@ -300,6 +306,7 @@ local replace = command {
     end,
 }
 
+--- Returns the leader's address, waiting briefly for an election. Returns "" if there is still none.
 local function current_leader()
     for _ = 1, 20 do
         local leader = node.status().leader

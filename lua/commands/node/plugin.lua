@@ -6,12 +6,14 @@ local function call(name, arguments) return usher["usher:" .. name](arguments) e
 
 local verbs = {}
 
+--- Implements `plugin list`, which returns the installed plugins as a table.
 function verbs.list()
     local list, message, code, hint = call("plugins", {})
     if not list then return nil, message, code, hint end
     return list, { columns = { "name", "version", "enabled", "revision", "author", "time", "summary" } }
 end
 
+--- Implements `plugin show`, which returns a plugin's details, or one of its files with --only.
 function verbs.show(req)
     local details, message, code, hint = call("plugins", { req.words[1], only = req.only })
     if not details then return nil, message, code, hint end
@@ -20,17 +22,20 @@ end
 
 function verbs.check(req) return call("install-plugin", { req.words[1], check = true }) end
 
+--- Implements `plugin install` by passing the bundle to the transaction `install-plugin`.
 function verbs.install(req)
     return call("install-plugin", { req.words[1], set = req.set, yes = req.yes, expect = req.expect,
         author = req.author, request = req.request })
 end
 
+--- Runs the transaction `change-plugin` for the request's plugin and verb, with the options in `extra`.
 local function change(req, extra)
     local arguments = { req.words[1], req.verb, expect = req.expect, request = req.request }
     for key, value in pairs(extra or {}) do arguments[key] = value end
     return call("change-plugin", arguments)
 end
 
+--- Implements `plugin set`. Assignments may be given as arguments or with --set.
 function verbs.set(req)
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
     if not assignments[1] and not req.unset[1] then
@@ -45,6 +50,7 @@ function verbs.disable(req) return change(req) end
 
 function verbs.rollback(req) return change(req, { [3] = req.words[2], set = req.set }) end
 
+--- Implements `plugin remove`. With --purge, it repeats the transaction until all of the plugin's data is deleted.
 function verbs.remove(req)
     local response, message, code, hint = change(req, { purge = req.purge })
     while response and req.purge and response.data_left do
@@ -80,6 +86,7 @@ local OPTIONS = {
     { "only", "string", meta = "FILE", help = "for show: print only this file" },
 }
 
+--- Checks that the arguments and options fit the `plugin` subcommand, and then runs it.
 local function run(_, req)
     req.words, req.set, req.unset = req.words or {}, req.set or {}, req.unset or {}
     local form = FORMS[req.verb]

@@ -80,6 +80,7 @@ local function format_changes(changes)
     return table.concat(out, "\n")
 end
 
+--- Returns the sorted union of the keys of two tables.
 local function names_of(a, b)
     local set, out = {}, {}
     for name in pairs(a) do set[name] = true end
@@ -89,6 +90,7 @@ local function names_of(a, b)
     return out
 end
 
+--- Returns a diff of two maps from file name to text. `from` and `to` label them in the headers.
 local function difference(a, b, from, to)
     local parts = {}
     for _, name in ipairs(names_of(a, b)) do
@@ -108,11 +110,13 @@ local verbs = {}
 -- Returns the results of a failed command. The code defaults to BADARG.
 local function fail(message, code) return nil, message, code or "BADARG" end
 
+--- Returns true if the subcommand has at most `most` arguments, and otherwise an error that shows `usage`.
 local function check_count(req, most, usage)
     if #req.words > most then return fail(("policy %s takes %s"):format(req.verb, usage)) end
     return true
 end
 
+--- Returns `word` as a policy version number, or nil if it is not one.
 local function version_of(word)
     local n = word and math.tointeger(tonumber(word))
     return n and n >= 0 and n or nil
@@ -138,6 +142,7 @@ local function policy_of(version)
     return files, found, code, hint
 end
 
+--- Returns a policy's files by name, from a JSON bundle or from the plain text of policy.lua.
 local function files_of(source)
     if not source:find("^%s*{") then return { ["policy.lua"] = source } end
     local files, message = json.decode(source)
@@ -145,6 +150,7 @@ local function files_of(source)
     return files
 end
 
+--- Implements `policy list`, which returns the stored versions and marks the one that this node runs.
 function verbs.list()
     local list, message, code, hint = usher.policies {}
     if not list then return nil, message, code, hint end
@@ -159,6 +165,7 @@ end
 local DEFAULT = "-- version 0, the default policy, which is active until one is deployed. Its commands are modules "
     .. "that a bundle\n-- can copy and change (commands = { require \"book\" }): policy show 0 --only book.lua"
 
+--- Implements `policy show`, which returns the source files of a version as one text.
 function verbs.show(req)
     local ok, why, what = check_count(req, 1, "at most a version")
     if not ok then return nil, why, what end
@@ -178,6 +185,7 @@ function verbs.show(req)
     return table.concat(parts, "\n")
 end
 
+--- Implements `policy check`, which validates a bundle with a dry run of its deployment.
 function verbs.check(req)
     if not req.words[1] or #req.words > 1 then return fail("policy check takes one bundle") end
     local answer, message, code, hint = usher.deploy_policy { req.words[1], dry_run = true }
@@ -185,6 +193,7 @@ function verbs.check(req)
     return { right = true, already = answer.already or nil }
 end
 
+--- Implements `policy diff`, which compares two versions, or the current policy with a version or a bundle.
 function verbs.diff(req)
     local ok, why, what = check_count(req, 2, "a bundle or one or two versions")
     if not ok then return nil, why, what end
@@ -208,12 +217,14 @@ function verbs.diff(req)
     return text ~= "" and text or ("no difference between %s and %s"):format(from, to)
 end
 
+--- Passes on the result of a deployment or rollback, without its `dry_run` and `rules` fields.
 local function done(answer, message, code, hint)
     if not answer then return nil, message, code, hint end
     answer.dry_run, answer.rules = nil, nil
     return answer
 end
 
+--- Implements `policy deploy`, which makes a bundle the active policy.
 function verbs.deploy(req)
     if not req.words[1] or #req.words > 1 then
         return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
@@ -227,6 +238,7 @@ function verbs.deploy(req)
     return done(usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
 end
 
+--- Implements `policy rollback`, which deploys an earlier version again.
 function verbs.rollback(req)
     local ok, why, what = check_count(req, 1, "at most a version")
     if not ok then return nil, why, what end
@@ -255,6 +267,8 @@ local function parse_since(text)
     return valid and ms >= 0 and ms or nil
 end
 
+--- Implements `policy rehearse`, which replays recorded requests against a candidate policy and reports what would
+--- change.
 function verbs.rehearse(req, ctx)
     if not req.words[1] or #req.words > 1 then
         return fail("policy rehearse takes one bundle or version; `usher policy rehearse PATH` reads it from files")
@@ -288,6 +302,7 @@ function verbs.rehearse(req, ctx)
         "other_hold", "other_refusal", "policy_failed", "not_rebuilt", "nodes_missing" } }
 end
 
+--- Rejects `policy test` on a node, because specs run only in the client.
 function verbs.test()
     return fail("specs run on your machine: use `usher policy test PATH`")
 end

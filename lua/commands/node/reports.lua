@@ -145,6 +145,7 @@ local function sorted_rows(kind, totals, groups, zone, first_day)
     return rows
 end
 
+--- Returns a report's column names: the groups, then the count and amounts of this kind of report, then the time zone.
 local function columns_of(kind, groups)
     local columns = table.move(groups, 1, #groups, 1, {})
     columns[#columns + 1] = kind.count

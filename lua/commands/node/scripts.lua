@@ -22,6 +22,7 @@ local function reload(ctx)
     return true
 end
 
+--- Returns the handlers that this node's scripts have registered, as one list.
 local function hooks()
     local list = json.list()
     for _, script in ipairs(node.scripts()) do

@@ -44,6 +44,7 @@ local function order_of_ticket(text)
     return ticket and ticket.order or nil
 end
 
+--- Implements `search`, which returns the order with this ticket code, or else one page of orders that match the text.
 local function search(_, req)
     local text, limit = table.concat(req.text, " "), req.limit or LIMIT_DEFAULT
     if limit < 1 or limit > LIMIT_MAX then

@@ -59,6 +59,7 @@ local function watch_all(ctx, after)
     return follow_all(ctx, feed, node.status().applied)
 end
 
+--- Streams an event's seat map and then its changes, and starts again if the feed is interrupted.
 local function watch_one(ctx, event)
     while true do
         -- Subscribe before reading the seats, so that no change is missed. The index filters out duplicates.
@@ -73,6 +74,7 @@ local function watch_one(ctx, event)
     end
 end
 
+--- Implements `watch`, which streams the changes of one event or of all events.
 local function watch(ctx, req)
     if not ctx.streams then
         return nil, "watch needs a client that can stream its output", "BADARG",
