@@ -13,6 +13,7 @@ end
 -- Time fields whose names could mean something else in another command.
 local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
 
+--- Returns true if the response field `key` holds a time, judging by its name and the command.
 local function is_time(context, key)
     return key == "time" or key == "at" or key == "since" or key:match("_at$") ~= nil
         or key:match("_time$") ~= nil or key == TIME_FIELDS[(context.command or ""):lower()]
@@ -30,6 +31,7 @@ local function word_of(item, events)
     return events and item.event and item.event .. ":" .. word or word
 end
 
+--- Returns true if the places are not all at the same event.
 local function several_events(places)
     for _, item in ipairs(places) do
         if type(item) == "table" and item.event ~= places[1].event then return true end

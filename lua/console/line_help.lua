@@ -269,6 +269,7 @@ local DANGEROUS = {
     drain = { "move leadership and clients away from this node" },
 }
 
+--- Returns the confirmation prompt for a dangerous command, with the line's first argument in place of WHAT.
 local function question_of(danger, words)
     local what = "(unspecified)"
     for i = #words, 2, -1 do
@@ -309,6 +310,7 @@ end
 
 -- ---- Membership changes ----------------------------------------------------------------------
 
+--- Returns true if `word` is among the arguments, which follow the command name in `words`.
 local function has(words, word)
     for i = 2, #words do
         if words[i] == word then return true end
@@ -430,6 +432,7 @@ local function common(items)
     return prefix
 end
 
+--- Formats completion candidates for a terminal: one per line if they are few and have help, and otherwise in columns.
 local function listing(items, width)
     local explained, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do

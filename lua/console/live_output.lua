@@ -39,6 +39,7 @@ local function redraw(context, changed)
     return up .. table.concat(lines, "\n") .. "\n"
 end
 
+--- Applies a message of seat changes to the displayed map and its status line. Returns the set of changed seats.
 local function apply(value)
     local changed, words = {}, {}
     for _, change in ipairs(value.changes) do
@@ -81,6 +82,7 @@ local function change_line(context, value)
     return ("%s  event %s  index %d  %s\n"):format(time, value.event, value.index, table.concat(parts, ", "))
 end
 
+--- Formats a message of seat changes as CSV lines, preceded by the header the first time.
 local function csv_changes(render, value)
     local lines = {}
     if not state.header then

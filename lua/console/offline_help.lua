@@ -97,6 +97,7 @@ local function troff(text)
     return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))
 end
 
+--- Formats a command's help as a troff entry for the manual page.
 local function command_entry(help, definition)
     local text = help.run(nil, { topic = definition.name })
     local usage, summary, rest = text:match("^([^\n]*)\n([^\n]*)\n(.*)$")

@@ -104,6 +104,7 @@ local function filled(context, rows, columns)
     return #out > 0 and out or columns
 end
 
+--- Formats rows as an aligned table that fits the terminal, or as one block per row if that is impossible.
 local function grid(context, rows, columns)
     columns = filled(context, rows, columns)
     local widths, cells, lines = {}, {}, {}
@@ -193,6 +194,7 @@ local function without_plain_payments(rows, columns, wanted)
     return names
 end
 
+--- Formats one object with a line per field, starting with the fields in `wanted`. Lists of objects follow as tables.
 local function pairs_table(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
@@ -232,6 +234,7 @@ end
 
 -- ---- Seat maps ------------------------------------------------------------------
 
+--- Formats a response of `seats`: as a map if it has rows, and otherwise as counts and the seats that are taken.
 local function seats(context, value)
     if value.rows then return table.concat(seat_map.draw(context, value), "\n") end
     local lines, rows = seat_map.counts(context, value), {}
@@ -305,6 +308,7 @@ local function list_table(context, rows, columns)
     return rest and ("%s\nmore: %s"):format(text, rest) or text
 end
 
+--- Formats any response for people to read, choosing the layout by its shape.
 local function as_table(context, value, columns)
     if type(value) == "string" then return prose(context, value) end
     if value == nil then return "nil" end
@@ -334,11 +338,13 @@ local RESERVED = {}
 for word in ([[and break do else elseif end false for function goto if in local nil not or repeat return then true
     until while]]):gmatch("%a+") do RESERVED[word] = true end
 
+--- Formats a table key for a Lua constructor, in brackets unless it is a plain identifier.
 local function lua_key(key)
     local plain = type(key) == "string" and key:match("^[%a_][%w_]*$")
     return plain and not RESERVED[plain] and plain or ("[%q]"):format(key)
 end
 
+--- Formats a value as indented Lua source with sorted keys.
 local function as_lua(value, indent)
     if type(value) == "string" then return ("%q"):format(value):gsub("\\\n", "\\n") end
     if type(value) ~= "table" then return tostring(value) end

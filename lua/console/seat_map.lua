@@ -11,6 +11,7 @@ local COLOURS = { free = "32", held = "33", booked = "31", blocked = "90", own =
 local CATEGORY_COLOURS = { "32", "34", "35", "36", "92", "94", "95", "96", "37" }
 local ORDER = { "free", "held", "booked", "blocked" }
 
+--- Wraps text in an ANSI color sequence, if color is enabled.
 local function paint(context, text, code)
     if not context.colour then return text end
     return ("\27[%sm%s\27[0m"):format(code, text)
@@ -47,6 +48,7 @@ local function look(map, seat)
     return MARKS.free, COLOURS.free
 end
 
+--- Returns the character for a seat, highlighted if the seat has just changed, and records it for the legend.
 local function draw_seat(context, map, seat)
     local text, colour = look(map, seat)
     map.seen[text] = true
@@ -73,6 +75,7 @@ local function step_of(rows, available)
     return 2
 end
 
+--- Appends one row of seats to `lines`, with gaps for aisles, wrapping it if it is too wide.
 local function draw_row(context, map, row, lines)
     local step, available, used = map.step, map.available, 0
     local line = width.pad(width.short(row.row, map.name_width, 3), map.name_width + map.gap)
@@ -136,6 +139,7 @@ function M.has_seats(value)
     return #(value.areas or {}) == 0
 end
 
+--- Returns the lines that summarize an event's seat counts by status.
 function M.counts(context, value)
     local parts = { ("event %s"):format(value.event) }
     for _, name in ipairs(M.has_seats(value) and ORDER or {}) do
@@ -145,6 +149,7 @@ function M.counts(context, value)
     return width.flow(parts, "   ", context.width)
 end
 
+--- Returns the lines that explain the characters of the seat map.
 local function legend(context, map)
     local parts, widths = {}, {}
     local function add(mark, colour, text)

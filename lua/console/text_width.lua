@@ -13,6 +13,7 @@ local RANGES = {
     { 0x1F300, 0x1F64F, 2 }, { 0x1F680, 0x1F6FF, 2 }, { 0x1F900, 0x1F9FF, 2 }, { 0x20000, 0x3FFFD, 2 },
 }
 
+--- Returns the width of a Unicode code point in terminal columns.
 local function columns(code)
     if code < 0x300 then return 1 end
     local low, high = 1, #RANGES

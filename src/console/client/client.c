@@ -188,6 +188,7 @@ int client_parse_error(const char *line, size_t len, struct error *e)
     return code;
 }
 
+/* Sends AUTH on a new connection, unless there is no password. */
 static int authenticate(redisContext *redis, const char *address, const char *user,
                         const char *password, struct error *e)
 {
@@ -249,6 +250,8 @@ static int encrypt(redisContext **redis, const char *host, const char *address, 
     return code;
 }
 
+/* Connects to one host, with TLS if requested, and checks that a node responds. `address` is used
+ * in error messages. */
 static int dial_host(const char *host, unsigned port, bool tls, const char *address,
                      redisContext **out, struct error *e)
 {
@@ -307,6 +310,7 @@ int client_dial(const char *address, const char *user, const char *password, red
     return 0;
 }
 
+/* Replaces the client's connection with a new one to its current address. */
 static int connect_one(struct client *c, struct error *e)
 {
     client_disconnect(c);

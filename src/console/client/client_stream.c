@@ -30,6 +30,7 @@
 
 /* ---- Writing and reading ---- */
 
+/* Disconnects the client, and reports why the connection was lost. Returns ERR_IO. */
 static int fail_connection_lost(struct client *c, struct error *e)
 {
     const char *why =
@@ -39,6 +40,7 @@ static int fail_connection_lost(struct client *c, struct error *e)
     return ERR_IO;
 }
 
+/* Writes one request to the node, without waiting for the response. */
 static int send_args(struct client *c, size_t argc, const char **argv, const size_t *lens,
                      struct error *e)
 {
@@ -52,12 +54,14 @@ static int send_args(struct client *c, size_t argc, const char **argv, const siz
     return 0;
 }
 
+/* Writes a request that has no arguments. */
 static int send_command(struct client *c, const char *word, struct error *e)
 {
     const size_t len = strlen(word);
     return send_args(c, 1, &word, &len, e);
 }
 
+/* Returns element `i` of an array reply as text, or an empty span if there is none. */
 static struct span reply_text(const redisReply *r, size_t i)
 {
     if (i >= r->elements || r->element[i]->str == NULL) {
@@ -66,6 +70,7 @@ static struct span reply_text(const redisReply *r, size_t i)
     return span_make(r->element[i]->str, r->element[i]->len);
 }
 
+/* Returns element `i` of an array reply as an integer, or 1 if it is missing or not a number. */
 static int reply_integer(const redisReply *r, size_t i)
 {
     long long v = 1;
@@ -79,6 +84,7 @@ static int reply_integer(const redisReply *r, size_t i)
     return (int)v;
 }
 
+/* Returns true if a reply ends a stream: an error or the "done" message. */
 static bool is_last_reply(const redisReply *r)
 {
     return r->type == REDIS_REPLY_ERROR || span_is(reply_text(r, 0), "done");
@@ -145,6 +151,7 @@ static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
     return true;
 }
 
+/* Waits until the connection has input, handling Ctrl-C in the meantime. Fails at the deadline. */
 static int wait_readable(struct client *c, struct wait *w, struct error *e)
 {
     while (true) {
@@ -285,6 +292,7 @@ static bool user_interrupted(const struct client_hooks *hooks)
     return hooks->interrupts != NULL && *hooks->interrupts > 0;
 }
 
+/* Shows the error and the address that will be tried next, as a progress message. */
 static void report_retry(const struct client *c, const struct client_hooks *hooks,
                          const struct error *e)
 {
@@ -458,6 +466,8 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
     return total;
 }
 
+/* Restarts an interrupted streaming command on the current connection, with the arguments that the
+ * last node provided. */
 static int resume_once(struct client *c, const struct client_hooks *hooks, struct buf *json,
                        struct error *e)
 {

@@ -38,6 +38,7 @@ static struct {
 
 /* ---- Trusted certificates ---- */
 
+/* Creates a client context that requires TLS 1.2 or later and verifies the server's certificate. */
 static int context_new(SSL_CTX **out, struct error *e)
 {
     *out = SSL_CTX_new(TLS_client_method());
@@ -313,6 +314,7 @@ static bool expect_host(SSL *ssl, const char *host)
     return SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, host) == 1;
 }
 
+/* Explains a failed TLS handshake in `e`, and returns the error code. */
 static int handshake_error(const SSL *ssl, const char *address, struct error *e)
 {
     long verdict = SSL_get_verify_result(ssl);
@@ -347,6 +349,8 @@ static void set_socket_timeout(int fd, time_t seconds)
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
 }
 
+/* Performs the TLS handshake with `host`, with a timeout, and then makes the socket
+ * non-blocking. */
 static int handshake(struct relay *r, const char *host, const char *address, struct error *e)
 {
     if (trust.context == NULL && trust_default(e) != 0) {

@@ -24,6 +24,8 @@
 
 /* ---- Commands and usage texts ---- */
 
+/* Loads the default policy and the built-in scripts into the registry, and writes its commands as a
+ * JSON array. */
 static int add_definitions(struct offline *o, struct registry *r, struct buf *json, struct error *e)
 {
     const struct policy_options po = { .seed = { 1, 2 } };
@@ -50,6 +52,7 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
     return code;
 }
 
+/* Writes the definitions of the built-in commands as a JSON array. */
 static int list_commands(struct buf *json, struct error *e)
 {
     struct offline o;
@@ -88,6 +91,7 @@ struct helper_call {
     struct error *e;
 };
 
+/* Sets the field `key` of the table on top of the stack to the text of the embedded file `name`. */
 static void set_file_field(lua_State *L, const char *key, const char *name)
 {
     const struct embed_file *file = embed_find(name);
@@ -95,6 +99,8 @@ static void set_file_field(lua_State *L, const char *key, const char *name)
     lua_setfield(L, -2, key);
 }
 
+/* Pushes the table that lua/console/offline_help.lua works from: the commands, the usage, the
+ * codecs and two source files. */
 static void push_source(lua_State *L, const struct helper_call *c)
 {
     lua_createtable(L, 0, 3);
@@ -141,6 +147,7 @@ static int call_helper(lua_State *L)
     return 0;
 }
 
+/* Calls a function of lua/console/offline_help.lua in a new Lua state, and prints its output. */
 static int print_from(const char *function, const char *text, struct span answer, struct error *e)
 {
     struct buf commands = BUF_INIT;

@@ -63,6 +63,7 @@ static int exit_status_of(int code)
     return code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
+/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
@@ -76,6 +77,7 @@ static struct client_options client_options(const struct console_options *o)
                                     .password = o->password };
 }
 
+/* Prints a script's or command's intermediate output with the renderer `arg`. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     render_frame(arg, kind, text, columns);
@@ -96,6 +98,7 @@ static bool begins_with(struct span s, const char *prefix)
     return s.len >= len && memcmp(s.data, prefix, len) == 0;
 }
 
+/* Returns true if a command's arguments include the option --limit. */
 static bool has_limit(size_t argc, const struct span *argv)
 {
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
@@ -392,6 +395,8 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
 
 /* ---- Scripts ---- */
 
+/* Reads a script from a file, or from standard input for "-". If the file does not exist, a
+ * built-in script with that path is used. */
 static int read_script(const char *path, struct buf *out, struct error *e)
 {
     FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");

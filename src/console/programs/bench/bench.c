@@ -32,6 +32,7 @@ struct bench {
 
 /* ---- Setup ---- */
 
+/* Writes the JSON seating plan of the benchmark's events. */
 static void put_chart_rows(struct buf *out)
 {
     buf_put_u8(out, '[');
@@ -108,6 +109,7 @@ static int find_leader(struct client *client, char *out, size_t cap, struct erro
 
 /* ---- Running and reporting ---- */
 
+/* Prints the throughput and latency of a run, as JSON or as text. */
 static void print_report(const struct bench *b, const char *address)
 {
     const struct bench_load *l = &b->load;
@@ -149,6 +151,7 @@ static void print_report(const struct bench *b, const char *address)
     }
 }
 
+/* Connects to the leader, runs the load and prints the report. Fails if any request failed. */
 static int run_load(struct bench *b, struct client *client, const struct client_options *co,
                     struct error *e)
 {
@@ -179,6 +182,7 @@ static int run_load(struct bench *b, struct client *client, const struct client_
     return code;
 }
 
+/* Creates the benchmark's events under a unique name, runs the load and cleans up. */
 static int run_bench(struct bench *b, const struct client_options *co, struct error *e)
 {
     struct client *client;
@@ -216,6 +220,7 @@ static const char usage_text[] =
 
 void bench_usage(FILE *out) { (void)fputs(usage_text, out); }
 
+/* Parses an integer from 1 to `high`. Returns false for anything else. */
 static bool parse_number(const char *text, uint64_t high, uint64_t *out)
 {
     int64_t v;
@@ -266,6 +271,7 @@ static bool parse_option(struct bench *b, const char *name, const char *value)
     return true;
 }
 
+/* Parses the options of `usher bench`. Returns false after printing the usage if one is invalid. */
 static bool parse_options(struct bench *b, int argc, char **argv)
 {
     for (int i = 0; i < argc; i++) {

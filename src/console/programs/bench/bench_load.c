@@ -105,6 +105,7 @@ static struct span span_between(const char *from, const char *to)
     return span_make(from, (size_t)(to - from));
 }
 
+/* Appends the next benchmark request to a connection's output, and records its start time. */
 static void put_request(struct bench_load *b, struct bench_connection *c, uint64_t now)
 {
     char event[64], seat[48], customer[32];
@@ -130,6 +131,7 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
     c->count++;
 }
 
+/* Adds requests to a connection until its pipeline is full or the run is over. */
 static void fill_pipeline(struct bench_load *b, struct bench_connection *c)
 {
     uint64_t now = bench_now_ns();
@@ -193,6 +195,7 @@ static size_t reply_length(const uint8_t *p, size_t len)
     return line + body + 2 <= len ? line + body + 2 : 0;
 }
 
+/* Records the latency and the outcome of a connection's oldest request from its raw reply. */
 static void count_reply(struct bench_load *b, struct bench_connection *c, const uint8_t *p,
                         size_t len, uint64_t now)
 {
@@ -216,6 +219,8 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
     }
 }
 
+/* Reads from a connection and counts each complete reply. Returns -1 if the connection has
+ * failed. */
 static int read_replies(struct bench_load *b, struct bench_connection *c)
 {
     if (!buf_reserve(&c->in, READ_BYTES)) {
@@ -240,6 +245,7 @@ static int read_replies(struct bench_load *b, struct bench_connection *c)
 
 /* ---- The run ---- */
 
+/* Updates the progress line once a second. `next_ns` is the time of the next update. */
 static void show_progress(const struct bench_load *b, uint64_t *next_ns)
 {
     uint64_t now = bench_now_ns();
@@ -253,6 +259,7 @@ static void show_progress(const struct bench_load *b, uint64_t *next_ns)
                   histogram_us(&b->latency, 0.99));
 }
 
+/* Serves the connections that are ready. Returns -1 if one has failed or responses are overdue. */
 static int poll_once(struct bench_load *b)
 {
     struct epoll_event events[256];

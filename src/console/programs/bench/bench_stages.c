@@ -40,6 +40,7 @@ struct bench_stages {
 
 /* ---- Collecting measurements ---- */
 
+/* Parses the response of `INFO stages` into the node's measurements. */
 static void read_fields(struct measured_node *n, const char *text)
 {
     n->count = 0;
@@ -55,6 +56,7 @@ static void read_fields(struct measured_node *n, const char *text)
     }
 }
 
+/* Requests and parses a node's stage measurements, which also resets them. */
 static int fetch_stages(struct measured_node *n, struct error *e)
 {
     redisReply *reply = redisCommand(n->redis, "INFO stages");
@@ -139,6 +141,7 @@ void bench_stages_free(struct bench_stages *s)
 
 /* ---- Reporting ---- */
 
+/* Returns the nanoseconds of the measurement with this name, or 0 if there is none. */
 static double field_of(const struct measured_node *n, const char *name)
 {
     for (size_t i = 0; i < n->count; i++) {
@@ -156,11 +159,13 @@ static double idle_fraction(const struct measured_node *n)
 }
 
 static bool is_wait(const struct measured_field *f) { return strncmp(f->name, "wait_", 5) == 0; }
+/* Returns true if a measurement is a processing stage, rather than a wait or a total. */
 static bool is_stage(const struct measured_field *f)
 {
     return !is_wait(f) && strstr(f->name, "_ns") == NULL;
 }
 
+/* Returns the average duration of a wait, in microseconds. */
 static double wait_us(const struct measured_field *f)
 {
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;

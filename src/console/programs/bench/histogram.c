@@ -5,6 +5,7 @@
 
 #define BAR_CHARS 50
 
+/* Returns the bucket for a duration. Each power of two is divided into HISTOGRAM_STEPS buckets. */
 static size_t bucket_of(uint64_t ns)
 {
     if (ns < HISTOGRAM_STEPS) {
@@ -16,6 +17,7 @@ static size_t bucket_of(uint64_t ns)
            (size_t)((ns >> (top - 5)) & (HISTOGRAM_STEPS - 1));
 }
 
+/* Returns the lower bound of a bucket, in microseconds. */
 static double bucket_us(size_t bucket)
 {
     uint64_t power = bucket / HISTOGRAM_STEPS, step = bucket % HISTOGRAM_STEPS;

@@ -54,6 +54,8 @@ bool backup_is_local(size_t argc, const struct span *argv)
 
 /* ---- The file ---- */
 
+/* Converts errno to the error "cannot WHAT PATH" with a suitable code and hint, and returns the
+ * code. */
 static int file_error(const char *what, const char *path, struct error *e)
 {
     int code = ERR_IO;
@@ -109,6 +111,7 @@ static int write_bytes(struct backup_copy *t, const char *data, size_t len, stru
     return 0;
 }
 
+/* Syncs the directory that contains `path`. */
 static int sync_parent(const char *path, struct error *e)
 {
     char *dir = mem_strndup(path, strlen(path));
@@ -127,6 +130,7 @@ static int sync_parent(const char *path, struct error *e)
     return rc;
 }
 
+/* Checks a downloaded backup by reading it back. */
 static int verify_file(const char *path, struct error *e)
 {
     struct offline o;
@@ -150,6 +154,7 @@ static int publish_file(const struct backup_copy *t, struct error *e)
     return rc != 0 ? file_error("create", t->file, e) : 0;
 }
 
+/* Syncs and verifies the temporary file, and makes it durable under its final name. */
 static int finish_file(struct backup_copy *t, struct error *e)
 {
     int rc = fsync(t->fd) != 0 ? file_error("sync", t->part, e) : 0;
@@ -165,6 +170,7 @@ static int finish_file(struct backup_copy *t, struct error *e)
 
 /* ---- The stream ---- */
 
+/* Returns element `i` of an array reply as text, or an empty span if there is none. */
 static struct span reply_text(const redisReply *r, size_t i)
 {
     if (r->type != REDIS_REPLY_ARRAY || i >= r->elements || r->element[i]->str == NULL) {
@@ -210,6 +216,8 @@ static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
     }
 }
 
+/* Writes the node's "data" messages to the file until the "done" message, and keeps its
+ * metadata. */
 static int read_stream(struct backup_copy *t, struct error *e)
 {
     while (true) {
@@ -245,6 +253,7 @@ static int read_stream(struct backup_copy *t, struct error *e)
     }
 }
 
+/* Downloads a backup from the current node, overwriting any earlier attempt. */
 static int fetch_once(struct backup_copy *t, struct error *e)
 {
     int rc = t->c->redis != NULL ? 0 : client_connect_any(t->c, e);
@@ -267,6 +276,7 @@ static int fetch_once(struct backup_copy *t, struct error *e)
     return read_stream(t, e);
 }
 
+/* Downloads a backup, moving on to the next node after a temporary error. */
 static int fetch_backup(struct backup_copy *t, struct error *e)
 {
     int rc = 0;
@@ -307,6 +317,7 @@ static int parse_args(struct backup_copy *t, size_t argc, const struct span *arg
     return *file != NULL ? 0 : fail_usage(e);
 }
 
+/* Creates the temporary .part file. Fails if the final file already exists. */
 static int open_part(struct backup_copy *t, struct error *e)
 {
     if (access(t->file, F_OK) == 0) {
@@ -318,6 +329,8 @@ static int open_part(struct backup_copy *t, struct error *e)
     return t->fd < 0 ? file_error("create", t->part, e) : 0;
 }
 
+/* Writes the JSON result of a finished backup to `json`, and an explanation for the operator to
+ * `note`. */
 static void put_response(const struct backup_copy *t, struct buf *json, struct buf *note)
 {
     buf_put_str(json, "{");

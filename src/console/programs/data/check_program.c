@@ -27,12 +27,14 @@ static void put_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
+/* Appends a JSON member whose value is already JSON text. */
 static void put_raw(struct buf *b, const char *key, const char *json)
 {
     json_put_key(b, key);
     buf_put(b, json, strlen(json));
 }
 
+/* Appends the directory's node ID, address and cluster ID to the JSON report. */
 static void put_identity(struct buf *b, const struct journal_inspection *in)
 {
     const struct journal_identity *id = &in->found.identity;
@@ -49,6 +51,7 @@ static void put_identity(struct buf *b, const struct journal_inspection *in)
     }
 }
 
+/* Appends the Raft term, the vote and the log's extent to the JSON report. */
 static void put_log(struct buf *b, const struct journal_inspection *in)
 {
     const struct journal_recovery *rec = &in->found;
@@ -72,6 +75,7 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
     json_field_int(b, "torn_bytes", (int64_t)rec->cut_bytes);
 }
 
+/* Appends the list of snapshots to the JSON report, each with whether it is intact. */
 static void put_snapshots(struct buf *b, const struct journal_inspection *in)
 {
     json_put_key(b, "snapshots");
@@ -88,6 +92,7 @@ static void put_snapshots(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
+/* Appends the members, digest and object counts of the rebuilt state to the JSON report. */
 static void put_state(struct buf *b, const struct cluster_inspection *state)
 {
     if (state->store == NULL) {
@@ -128,6 +133,7 @@ static void put_others(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
+/* Appends the overall result and the list of damage to the JSON report. */
 static void put_damage(struct buf *b, const struct journal_inspection *in)
 {
     json_field_string(b, "result", span_of(in->damage_count == 0 ? "good" : "damaged"));
@@ -151,6 +157,7 @@ static const char columns[] =
     "\"seats\",\"orders_live\",\"orders_ended\",\"kv\",\"results\",\"unfinished\","
     "\"other_files\",\"result\",\"damage\"]";
 
+/* Prints the report of an inspection, and each problem on stderr. Returns the exit status. */
 static int print_report(const char *dir, const char *format, const struct journal_inspection *in,
                         const struct cluster_inspection *state)
 {
@@ -181,6 +188,7 @@ static int print_report(const char *dir, const char *format, const struct journa
     return in->damage_count == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
+/* Inspects a data directory and prints the report. Returns the exit status. */
 static int check_directory(struct env *env, const char *dir, const char *format)
 {
     struct journal_inspection in;

@@ -69,6 +69,7 @@ static int inspect_directory(const char *dir, bool *used, struct error *e)
     return rc;
 }
 
+/* Renames a data directory to DIR.damaged-TIME. */
 static int move_aside(const char *dir, struct error *e)
 {
     char to[4200], stamp[32];
@@ -89,6 +90,7 @@ static int move_aside(const char *dir, struct error *e)
     return 0;
 }
 
+/* Counts the profile's nodes other than this one. */
 static size_t count_others(const struct rebuild_options *o)
 {
     size_t n = 0;
@@ -118,6 +120,8 @@ struct join {
     char *address, *others, *user, *program;
 };
 
+/* Runs `usher replace-node` for this node's address as a child process. Returns its exit status, or
+ * -1. */
 static int run_replace_node(const struct join *j)
 {
     char *argv[] = { j->program,
@@ -150,6 +154,8 @@ static int run_replace_node(const struct join *j)
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+/* Runs on a background thread, retrying `replace-node` until this node has rejoined or the attempts
+ * run out. Frees `arg`. */
 static void *join_main(void *arg)
 {
     struct join *j = arg;

@@ -38,6 +38,7 @@ struct recovery {
     size_t count;
 };
 
+/* Formats a time in ISO 8601, or as "never" if it is 0. */
 static void format_time(uint64_t ms, char out[TIME_TEXT])
 {
     time_t seconds = (time_t)(ms / 1000);
@@ -50,6 +51,7 @@ static void format_time(uint64_t ms, char out[TIME_TEXT])
 
 /* ---- Directories ---- */
 
+/* Inspects each surviving data directory, and prints how far its log goes. */
 static int read_directories(struct recovery *r, struct error *e)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -178,6 +180,7 @@ static enum probe probe_member(const struct recovery *r, const struct recover_me
                : PROBE_OTHER_NODE;
 }
 
+/* Describes the result of probing a member, to follow its address in a sentence. */
 static const char *probe_text(enum probe a)
 {
     switch (a) {
@@ -231,6 +234,7 @@ static int check_no_member_running(const struct recovery *r, struct error *e)
 
 /* ---- Confirmation and recovery ---- */
 
+/* Tells the operator what the recovery keeps, what it may lose, and what the result will be. */
 static void print_consequences(const struct recovery *r)
 {
     const struct recover_facts *f = &r->facts[0];
@@ -264,6 +268,7 @@ static void print_consequences(const struct recovery *r)
     (void)fflush(stdout);
 }
 
+/* Returns 0 if --yes was given or the operator types "yes", and ERR_CANCELED otherwise. */
 static int confirm_recovery(const struct recovery *r, struct error *e)
 {
     char answer[32] = "";
@@ -284,6 +289,7 @@ static int confirm_recovery(const struct recovery *r, struct error *e)
     return 0;
 }
 
+/* Makes the first directory's node the only member of a new cluster, and prints the next steps. */
 static int rewrite_membership(struct recovery *r, struct error *e)
 {
     struct recover_result result;

@@ -20,6 +20,8 @@ static void put_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
+/* Writes the JSON summary of a restore: the new identity, the backup's origin and its object
+ * counts. */
 static void put_result(struct buf *b, const char *dir, const char *address,
                        const struct restore_result *r)
 {
@@ -44,6 +46,7 @@ static void put_result(struct buf *b, const char *dir, const char *address,
     buf_put_str(b, "}");
 }
 
+/* Creates the data directory `dir` from a backup file, and waits until that has finished. */
 static int restore_directory(struct offline *o, const char *file, const char *dir,
                              const char *address, struct restore_result *result, struct error *e)
 {

@@ -157,6 +157,7 @@ _Noreturn static void exec_node(const struct demo *d, size_t id)
     _exit(127);
 }
 
+/* Creates a directory if necessary, and checks that it is writable. */
 static int make_folder(const char *path, struct error *e)
 {
     if ((mkdir(path, 0755) == 0 || errno == EEXIST) && access(path, W_OK | X_OK) == 0) {
@@ -168,6 +169,7 @@ static int make_folder(const char *path, struct error *e)
     return ERR_IO;
 }
 
+/* Starts each node of the profile as a child process. */
 static int start_nodes(struct demo *d, struct error *e)
 {
     int code = make_folder("data", e);
@@ -186,6 +188,7 @@ static int start_nodes(struct demo *d, struct error *e)
     return code;
 }
 
+/* Sends SIGTERM to the demo's nodes and waits for them, using SIGKILL after DEMO_STOP_MS. */
 static void stop_nodes(struct demo *d)
 {
     uint64_t deadline = client_now_ms() + DEMO_STOP_MS;
@@ -292,6 +295,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
     return 0;
 }
 
+/* Prints a script's output to stderr. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     (void)arg, (void)kind, (void)columns;
@@ -315,6 +319,7 @@ static void format_show_date(char out[32])
     (void)snprintf(out + strlen(out), 16, "%.3s:%.2s", offset, offset + 3);
 }
 
+/* Runs the built-in script that imports the sample cinema. */
 static int import_cinema(struct client *client, struct error *e)
 {
     char show_date[32] = "";
@@ -336,6 +341,7 @@ static int import_cinema(struct client *client, struct error *e)
     return e->code != 0 ? e->code : ERR_INTERNAL;
 }
 
+/* Tells the user where the demo's nodes, data and shop are, and what to try first. */
 static void print_greeting(const struct demo *d)
 {
     static const char *const numbers[] = { "No",   "One", "Two",   "Three", "Four",
@@ -386,6 +392,8 @@ static int load_profile(struct demo *d, struct error *e)
     return code != 0 ? code : password_get(d->user, &d->password, e);
 }
 
+/* Starts the nodes, imports the sample data and runs a console until it closes. Returns the exit
+ * status. */
 static int run_demo(struct demo *d)
 {
     struct error e;

@@ -25,6 +25,7 @@ struct console_thread {
     volatile sig_atomic_t stop;
 };
 
+/* Runs an interactive console for this node on its own thread. */
 static void *run_console(void *arg)
 {
     struct console_thread *t = arg;
@@ -62,6 +63,8 @@ static int choose_console(const struct program_options *o, const struct config *
     return *want ? password_get(o->user, &t->password, e) : 0;
 }
 
+/* Writes the data directory's path: --data, or by default DATA/PROFILE/ADDRESS. Returns the result
+ * of snprintf(). */
 static int format_data_dir(const struct program_options *o, const struct config *config,
                            const char *address, char *out, size_t cap)
 {
@@ -72,6 +75,7 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
+/* Runs node number `id` of the profile until it stops, and returns the exit status. */
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
     char dir[4096];

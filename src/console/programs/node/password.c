@@ -37,6 +37,7 @@ static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct e
     return n > 0 ? 0 : error_set(e, ERR_BADARG, "%s: the password is empty", what);
 }
 
+/* Reads a password from the terminal with echo disabled. */
 static int prompt_password(const char *prompt, char line[LINE_BYTES], struct error *e)
 {
     FILE *terminal = fopen("/dev/tty", "r+e");
@@ -69,6 +70,7 @@ static int prompt_password(const char *prompt, char line[LINE_BYTES], struct err
     return code;
 }
 
+/* Reads a password from the first line of a file, ignoring a byte order mark. */
 static int read_password_file(const char *path, char line[LINE_BYTES], struct error *e)
 {
     FILE *in = fopen(path, "re");
@@ -120,6 +122,7 @@ void password_free(char *password)
     }
 }
 
+/* Reads a new password: twice from a terminal, or once from piped standard input. */
 static int read_new_password(char line[LINE_BYTES], struct error *e)
 {
     char again[LINE_BYTES];

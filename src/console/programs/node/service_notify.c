@@ -80,12 +80,14 @@ static int send_message(const char *text)
     return code;
 }
 
+/* Returns true if sending a notification may succeed later after this errno value. */
 static bool is_temporary(int code)
 {
     return code == EAGAIN || code == EINTR || code == ENOBUFS || code == ENOMEM || code == EMFILE ||
            code == ENFILE;
 }
 
+/* Sends the pending notifications, and starts the retry timer if one fails temporarily. */
 static void send_pending(uv_timer_t *retry)
 {
     for (int i = 0; i < NOTICES; i++) {
@@ -97,12 +99,14 @@ static void send_pending(uv_timer_t *retry)
     }
 }
 
+/* Sends a notification to the service manager, replacing a pending one of the same kind. */
 static void post(enum notice kind, const char *text)
 {
     (void)snprintf(notify.pending[kind], MESSAGE_BYTES, "%s", text);
     send_pending(&notify.retry);
 }
 
+/* Reports this node's role and the leader to the service manager. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     char text[MESSAGE_BYTES];
@@ -129,12 +133,14 @@ static void on_hangup(uv_signal_t *handle, int number)
     post(NOTICE_RELOADED, "READY=1");
 }
 
+/* Tells the service manager that the node is stopping, after a termination signal. */
 static void on_end(uv_signal_t *handle, int number)
 {
     (void)handle, (void)number;
     post(NOTICE_STOPPING, "STOPPING=1\nSTATUS=transferring leadership and finishing open requests");
 }
 
+/* Installs a signal handler that does not keep the event loop alive. */
 static void listen_for(uv_signal_t *handle, uv_signal_cb cb, int number)
 {
     (void)uv_signal_init(node_loop(notify.node), handle);

@@ -77,6 +77,7 @@ struct draft {
     uint64_t index;
 };
 
+/* Creates the private store and policy VM in which a seating plan is read. */
 static int draft_open(struct draft *d, struct error *e)
 {
     /* No booking waits for this VM, so even the largest plan gets enough time and memory. */
@@ -92,6 +93,7 @@ static int draft_open(struct draft *d, struct error *e)
     return policy_new(&o, d->registry, &d->policy, e);
 }
 
+/* Frees the private store and policy VM. */
 static void draft_close(struct draft *d)
 {
     call_free(&d->call);
@@ -123,6 +125,7 @@ static int draft_run(struct draft *d, size_t count, const struct span *words, st
     return d->answer.code;
 }
 
+/* Reads a seating plan file, and runs `add-chart` on it in the private store. */
 static int read_plan(struct draft *d, const struct plan_request *r, struct error *e)
 {
     struct buf text = BUF_INIT;
@@ -145,6 +148,7 @@ static int read_plan(struct draft *d, const struct plan_request *r, struct error
 
 /* ---- The subcommands ---- */
 
+/* Appends a count and its noun, in the plural if necessary, followed by the text `then`. */
 static void put_count(struct buf *out, uint32_t count, const char *noun, const char *then)
 {
     buf_printf(out, "%u %s%s%s", count, noun, count == 1 ? "" : "s", then);
@@ -181,6 +185,7 @@ static void put_summary(struct buf *out, const struct draft *d)
     put_doubts(out, buf_span(&d->answer.json));
 }
 
+/* Implements `usher plan check`, which prints a plan's seat map and a summary. */
 static int check_plan(struct draft *d, const struct plan_request *r, const char *format,
                       struct error *e)
 {
