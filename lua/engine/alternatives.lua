@@ -31,6 +31,7 @@ local function by_event(wanted)
     return events, index, #first
 end
 
+--- Returns a true value if the policy or a plugin has a rule that checks individual seats.
 local function has_seat_rules(tx, event)
     for _, rule in ipairs(tx:settings(event).rules) do
         if rule.seat then return true end
@@ -133,6 +134,7 @@ local function areas_of(request)
     return set
 end
 
+--- Evaluates the rules and prices for the request with `seats` in place of its own, without changing anything.
 local function judge(tx, request, seats, rules)
     return tx:judge { verb = request.verb, customer = request.customer, seats = seats, order = request.order,
         hold = request.hold, metadata = request.metadata, price = true, rules = rules }

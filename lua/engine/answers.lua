@@ -7,6 +7,7 @@ local questions = require "engine.questions"
 
 local M = {}
 
+--- Rejects the request with a formatted message about its answers.
 local function reject(text, ...)
     deny { code = "BADARG", message = "answers: " .. text:format(...), hint = "`questions EVENT` lists the questions" }
 end
@@ -76,6 +77,7 @@ local function merged(stored, given, asked, whose)
     return out
 end
 
+--- Fills in the default of each question in `asked` that has no answer, and returns `answers`.
 local function with_defaults(answers, asked)
     for name, question in pairs(asked) do
         if answers[name] == nil then answers[name] = question.default end
@@ -130,6 +132,7 @@ function M.update(tx, order, text)
     return order
 end
 
+--- Rejects the request if a required question has no answer. `whose` names the order or ticket in the message.
 local function require_answers(answers, asked, whose)
     for name, question in pairs(asked) do
         local answer = answers[name]

@@ -20,6 +20,7 @@ local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "pri
 --- Libraries call these functions of `debug` whenever they exist, so they get harmless versions.
 local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }
 
+--- Returns a function that always raises the formatted error.
 local function failing(text, ...)
     local message = text:format(...)
     return function() error(message, 2) end

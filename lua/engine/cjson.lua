@@ -5,6 +5,7 @@ local INT_MAX = (1 << 31) - 1
 
 -- ---- Settings. Each reader returns the value to store, or nil and what it expected.
 
+--- Returns a validator for an integer setting. It returns the value, or nil and a description of what is expected.
 local function integer(min, max)
     return function(value)
         value = math.tointeger(tonumber(value))
@@ -13,6 +14,7 @@ local function integer(min, max)
     end
 end
 
+--- Returns a validator for an on/off setting, which may also accept the string `third_choice`.
 local function switch(third_choice)
     return function(value)
         if type(value) == "boolean" then return value and "on" or "off" end
@@ -40,6 +42,7 @@ local function default_settings()
         decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }
 end
 
+--- Returns a setting as lua-cjson reports it, with "on" and "off" as booleans.
 local function reported(settings, field)
     local value = settings[field]
     if value == "on" or value == "off" then return value == "on" end

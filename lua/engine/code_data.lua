@@ -61,10 +61,12 @@ local function is_event_list(list)
     return true
 end
 
+--- Returns true if `value` is a positive percentage that an order's charge can have.
 local function is_percent(value)
     return type(value) == "number" and value > 0 and charges.read { { text = "-", percent = value } } ~= nil
 end
 
+--- Returns a true value for a non-empty UTF-8 string of at most `bytes_max` bytes with no control characters.
 local function is_text(value, bytes_max)
     return type(value) == "string" and value ~= "" and #value <= bytes_max and utf8.len(value) and not value:find "%c"
 end

@@ -31,6 +31,7 @@ local function is_live(order) return order ~= nil and (order.status == "held" or
 ---@return CodeUse[]
 local function uses_of(tx, order) return is_live(order) and tx:get(USES .. order.id) or {} end
 
+--- Returns the entry for the code `name` in an order's list of used codes, or nil.
 local function find_use(uses, name)
     for _, use in ipairs(uses) do
         if use.code == name then return use end

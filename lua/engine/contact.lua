@@ -9,6 +9,7 @@ local JSON_BYTES_MAX = 16384
 
 local FIELD_TYPES = { name = "string", email = "string", language = "string", consent = "boolean" }
 
+--- Returns a true value if `text` is short enough for a name, is not blank and has no control characters.
 local function is_name(text)
     return #text <= NAME_BYTES_MAX and text:find "[^ ]" and not text:find "[\0-\31\127]"
 end

@@ -12,6 +12,7 @@ local function abbreviates(word, name)
     return true
 end
 
+--- Returns the string keys of `names` whose values are true, in sorted order.
 local function sorted(names)
     local out = {}
     for name, shown in pairs(names) do

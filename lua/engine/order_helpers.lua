@@ -115,6 +115,7 @@ local function key_of(place)
     return place.event.id .. ":" .. place.label .. (place.seat and "" or "=" .. (place.type or ""))
 end
 
+--- Copies an order's place into the table form that transaction methods accept, optionally with another count.
 local function spec_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type,
         count = count or place.count, data = place.data }

@@ -28,6 +28,7 @@ local function milliseconds(duration)
     return UNIT_MS[unit] and tonumber(number) * UNIT_MS[unit]
 end
 
+--- Returns the integer route[key], or `default` if it is absent. Raises an error at `where` if it is out of range.
 local function integer_field(where, route, key, default, low, high)
     local value = route[key] == nil and default or math.type(route[key]) and math.tointeger(route[key])
     if not value or value < low or value > high then
@@ -65,6 +66,7 @@ local function is_method(word)
     return false
 end
 
+--- Validates a plugin's route, and returns it with its path pattern and default limits.
 local function compile_route(where, route)
     if type(route) ~= "table" or not is_method(route[1]) then
         fail(where, 'write { "GET", "/path", run = function(ctx, req) ... end }; the methods are %s',
@@ -138,6 +140,7 @@ function M.match(routes, method, path)
     return nil, table.concat(allowed, ", ")
 end
 
+--- Returns a true value if `every` is a valid timer interval, or a daily time such as "24h at 03:00 Europe/Berlin".
 local function is_schedule(every)
     local hour, minute, zone = tostring(every):match "^24h at (%d%d?):(%d%d)(.*)$"
     if hour then return tonumber(hour) < 24 and tonumber(minute) < 60 and (zone == "" or zone:find "^ %S+$") end

@@ -53,6 +53,7 @@ local function check_keys(what, t, known, level)
     end
 end
 
+--- Raises an error about `what`, at the caller's stack `level`, unless `value` is nil or has the wanted type.
 local function check_type(what, value, wanted, level)
     if value ~= nil and type(value) ~= wanted then
         raise(level + 1, "%s is a %s, not a %s", what, type(value), wanted)
@@ -76,6 +77,7 @@ function M.list_fault(list)
     end
 end
 
+--- Raises an error about `what`, at the caller's stack `level`, unless `list` is a proper list.
 local function check_list(what, list, level)
     local fault = M.list_fault(list)
     if fault then raise(level + 1, "%s%s", what, fault) end
@@ -89,11 +91,13 @@ M.makers = {}
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
 
+--- Raises an error if `value` is a built-in constructor that the policy passed without calling it.
 local function check_called(what, value, level)
     local name = type(value) == "function" and M.makers[value]
     if name then raise(level + 1, "%s is the function %s: call it", what, name) end
 end
 
+--- Returns true if a table has a numeric key.
 local function has_number(t)
     for key in pairs(t) do
         if type(key) == "number" then return true end
@@ -130,6 +134,7 @@ end
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
+--- Returns an error message if `code` is not a valid rejection code, and nil otherwise.
 local function code_error(code)
     if code == nil or CODES[code] then return nil end
     return ("there is no code '%s'%s"):format(tostring(code), did_you_mean.hint(code, CODES))
@@ -225,6 +230,7 @@ function M.rule(spec)
     return out
 end
 
+--- Validates a list of rules, and returns normalized copies that all have a name. Errors are raised at stack `level`.
 local function rule_list(list, what, level)
     if type(list) == "function" or type(list) == "table" and (list.check or list.seat) then
         raise(level + 1, "%s is a rule, not a list of rules", what)
@@ -277,6 +283,7 @@ M.HOOKS = HOOKS
 -- These hooks are not tied to an event, so rulesets cannot have them.
 local POLICY_ONLY_HOOKS = { tick = true, forget = true }
 
+--- Validates a table of hooks and returns it, or an empty table for nil. Errors are raised at stack `level`.
 local function hook_table(hooks, what, level)
     check_type(what, hooks, "table", level + 1)
     for name, hook in pairs(hooks or {}) do
@@ -291,6 +298,8 @@ local function hook_table(hooks, what, level)
     return hooks or {}
 end
 
+--- Returns spec[key] in milliseconds, or `default` if it is absent. An invalid duration raises an error at stack
+--- `level`.
 local function duration_of(spec, key, default, what, level)
     if spec[key] == nil then return default end
     local ms = M.duration(spec[key])

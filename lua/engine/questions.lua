@@ -24,6 +24,7 @@ local QUESTIONS_MAX, CHOICES_MAX = 32, 300
 local TEXT_CHARACTERS, TEXT_CHARACTERS_MAX = 200, 2000
 local AMOUNT_MAX = 1000000000
 
+--- Returns true if `value` is an existing date in the form YYYY-MM-DD.
 local function is_date(value)
     local year, month, day = tostring(value):match "^(%d%d%d%d)%-(%d%d)%-(%d%d)$"
     if not year then return false end

@@ -57,6 +57,7 @@ local OPTIONAL = { order = true, metadata = true, expires_at = true, count = tru
     event = true, size = true, events = true, plan = true, price = true, given_answers = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
 
+--- Raises the error for a rule that reads an unknown field of its request, suggesting a similar name.
 local function raise_unknown_field(key)
     local names = {}
     for _, set in ipairs { LAZY, Ask, OPTIONAL, ALWAYS } do
@@ -112,6 +113,7 @@ function Ask:ticket_answers(place)
     return self.answers_by_place[answers.key_of(place)] or { {} }
 end
 
+--- Returns the places that are at `event`, and their total count.
 local function at_event(places, event)
     local out, size = {}, 0
     for _, place in ipairs(places) do
@@ -141,6 +143,7 @@ local function ask_for_event(ask, event)
     return setmetatable(one, ask_meta)
 end
 
+--- Returns true if any of the places is at `event`.
 local function any_at(places, event)
     for i = 1, #places do
         if places[i].event == event then return true end
@@ -160,6 +163,7 @@ local function same_places(before, after)
     return true
 end
 
+--- Returns true if the request `ask` adds, removes or alters any of its order's places at `event`.
 local function changes_event(ask, event)
     if any_at(ask.gains, event) or any_at(ask.leaves, event) then return true end
     local before, after = at_event(ask.order.seats, event), at_event(ask.seats, event)
@@ -177,6 +181,7 @@ local function events_to_evaluate(ask, events)
     return some[1] and some or events
 end
 
+--- Returns true if the user of the request `ask` has a role that the rule exempts.
 local function is_exempt(rule, ask)
     local roles = ask.user.roles
     for role in next, rule.exempt do
@@ -267,6 +272,7 @@ local function with_seat(seat, denial)
     return out
 end
 
+--- Calls a rule's `seat` function for each seat that the request affects. Returns the first rejection, or nil.
 local function judge_seats(tx, ask, rule)
     local places = ADDS_NO_PLACES[ask.verb] and ask.seats or ask.gains
     for _, place in ipairs(places) do
@@ -292,6 +298,8 @@ local function with_defaults(tx, rule, denial)
     return out
 end
 
+--- Appends a rule's outcome to the trace. `denial` is nil if the rule passed. SEAT in its message becomes the seat's
+--- label.
 local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
@@ -391,6 +399,7 @@ local function place_of(seat, kind)
     return setmetatable({ seat = seat, type = kind }, { __index = function(_, key) return seat[key] end })
 end
 
+--- Returns true if `seats` are exactly the seats of `places`, in any order.
 local function same_seats(seats, places)
     local set = {}
     for _, place in ipairs(places) do set[place.seat] = true end
@@ -458,6 +467,7 @@ local function allowed(tx, ask, seats)
     return M.judge(tx, one) == nil and has_price(tx, one)
 end
 
+--- Adds alternative seats, given as command arguments, to a rejection and its hint.
 local function propose(denial, words)
     denial.alternative = words
     local own_hint = denial.hint

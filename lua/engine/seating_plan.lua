@@ -87,6 +87,7 @@ local function finished_row(row)
         category = row.category, prefix = row.prefix ~= row.name and row.prefix or nil }
 end
 
+--- Rejects the plan if any of the named options was given, because they do not apply to the form `what`.
 local function reject_options(options, what, ...)
     for _, name in ipairs { ... } do
         if options[name] then

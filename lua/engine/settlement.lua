@@ -52,6 +52,7 @@ local function pay_part(tx, part, payment)
     if recorded ~= part.amount then reject("order %s now costs %d, not %d", order.id, recorded, part.amount) end
 end
 
+--- Records the received money as payments for all of an attempt's orders. Raises an error if the amount is wrong.
 local function pay_orders(tx, attempt, payment)
     if attempt.received.amount ~= attempt.amount then
         reject("the provider received %d instead of %d", attempt.received.amount, attempt.amount)

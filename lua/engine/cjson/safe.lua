@@ -1,6 +1,7 @@
 --- `require "cjson.safe"`: like `cjson`, but `encode` and `decode` return nil and a message instead of raising.
 local cjson = require "engine.cjson"
 
+--- Wraps `f` so that it returns nil and the error instead of raising it.
 local function guarded(f)
     return function(value)
         local ok, result = pcall(f, value)
@@ -9,6 +10,7 @@ local function guarded(f)
     end
 end
 
+--- Returns a copy of a cjson instance whose `encode` and `decode` do not raise errors.
 local function wrap(instance)
     local M = {}
     for name, value in pairs(instance) do M[name] = value end

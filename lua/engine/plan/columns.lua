@@ -25,6 +25,7 @@ local ROLES = { "hall", "level", "section", "row", "seat", "first", "last", "cou
     "accessible", "companion", "restricted", "aisle", "alias", "table", "capacity", "numbering", "first_row",
         "last_row" }
 
+--- Inverts a map from column role to space-separated header names into a map from name to role.
 local function role_by_name(lists)
     local roles = {}
     for role, names in pairs(lists) do
@@ -90,6 +91,8 @@ local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- as in "typ
 local TAKES_ENDING = words.set "hall level section row seat category table"
 local AMBIGUOUS_RANK = 100
 
+--- Returns the role that a normalized column header suggests, also after removing a known prefix or suffix, and whether
+--- it is ambiguous.
 local function stem_role(stem)
     if PLAIN[stem] or AMBIGUOUS[stem] then return PLAIN[stem] or AMBIGUOUS[stem], not PLAIN[stem] end
     for _, prefix in ipairs(PREFIXES) do
@@ -121,10 +124,12 @@ local function role_of(name)
     if without_remark then return role_of(without_remark) end
 end
 
+--- Returns an empty description of a table's columns. Its field `at` will map each role to a column number.
 local function new_layout(names, header)
     return { at = {}, halls = {}, blocks = {}, guessed = {}, ignored = {}, names = names, header = header, score = 0 }
 end
 
+--- Gives a column a role in the layout. There may be several columns of halls and of sections.
 local function assign(layout, role, column)
     if role == "ignore" then
         layout.ignored[column] = true
@@ -215,6 +220,7 @@ end
 local USAGE = "write ROLE=COLUMN pairs, such as row=Line,seat=3, or every column's role in order, such as "
     .. "section,row,seat,-,category"
 
+--- Returns the column role that a word in --columns names, or nil if it is unknown.
 local function option_role(word)
     local key = words.key(word)
     if key == "" or key == "ignore" then return "ignore" end
@@ -246,6 +252,7 @@ function M.parse_option(option)
     return entries
 end
 
+--- Returns the number of a column that is given by number or by header. An exact header wins over a similar one.
 local function find_column(names, wanted)
     if type(wanted) == "number" then return wanted end
     local key, similar = words.key(wanted), nil
@@ -285,6 +292,7 @@ function M.of_header(names, mapping, index)
     return layout, missing
 end
 
+--- Returns a true value if the layout has enough columns to describe seats or standing areas.
 local function has_seats(layout)
     local at = layout.at
     return at.row or at.seat or at.label or at.first or at.last or at.first_row

@@ -31,6 +31,7 @@ local function find_layout(lines, mapping)
     return grid.infer(lines)
 end
 
+--- Rejects the option --hall, if it was given for a plan that has no halls.
 local function reject_hall(options)
     if options.hall then
         report.reject("--hall", nil,
@@ -39,6 +40,7 @@ local function reject_hall(options)
     end
 end
 
+--- Reads a plan's lines into `rows`: as a table if a column layout was recognized, and otherwise as typed seat ranges.
 local function read_lines(lines, layout, rows, options, section)
     if not layout or #layout.halls == 0 then reject_hall(options) end
     if not layout then

@@ -35,6 +35,7 @@ end
 
 local IS_SEAT = words.set "mark number label range"
 
+--- Returns the number of cells in the longest line.
 local function width_of(lines)
     local width = 0
     for _, line in ipairs(lines) do width = math.max(width, #line) end

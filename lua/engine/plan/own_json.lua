@@ -37,6 +37,7 @@ local function need(value, wanted, what, ...)
     return kind == "string" and words.normalize(value) or value
 end
 
+--- Returns `value` if it is nil or has the wanted type, and rejects the plan otherwise.
 local function optional(value, wanted, ...)
     if value == nil then return nil end
     return need(value, wanted, ...)
@@ -52,6 +53,7 @@ local function list_of(value, what, ...)
     return list
 end
 
+--- Rejects the plan if `object` has a member that is not in the set `keys`. `what` and the rest format its position.
 local function known_keys(object, keys, what, ...)
     for key in pairs(object) do
         if not keys[key] then
@@ -61,6 +63,7 @@ local function known_keys(object, keys, what, ...)
     end
 end
 
+--- Returns the normalized names in a list as a set.
 local function set_of(list)
     local set = {}
     for _, name in ipairs(list) do set[type(name) == "string" and words.normalize(name) or name] = true end
@@ -86,6 +89,7 @@ local function own_label(label, where, notes)
     return usable
 end
 
+--- Validates and returns seat `i` of a row that lists its seats. A string is short for a seat with only a label.
 local function full_seat(seat, row, i, notes)
     if type(seat) == "string" then seat = { label = seat } end
     local what = ("row %s, seat %d"):format(row.name, i)
@@ -123,6 +127,7 @@ local function positions(row, key, count)
     return list
 end
 
+--- Returns true if a row has any of the members in FLAGS.
 local function has_flags(row)
     for _, key in ipairs(FLAGS) do
         if row[key] then return true end
@@ -150,6 +155,7 @@ local function numbered_row(row, out, count)
     end
 end
 
+--- Reads a row that lists its seats individually into out.seats.
 local function listed_row(row, out, notes)
     for _, key in ipairs { "first", "aisles", "accessible", "companion", "restricted" } do
         if row[key] ~= nil then
@@ -161,6 +167,7 @@ local function listed_row(row, out, notes)
     for i, seat in ipairs(row.seats) do out.seats[i] = full_seat(seat, row, i, notes) end
 end
 
+--- Validates and returns row `i` of the plan. `section` is its default section.
 local function read_row(source, i, section, notes)
     need(source, "table", "row %d", i)
     known_keys(source, ROW_KEYS, "row %d", i)
@@ -184,6 +191,7 @@ local function read_row(source, i, section, notes)
     return out
 end
 
+--- Validates the plan's standing areas, and appends them to `out`.
 local function read_areas(list, out)
     for i, area in ipairs(list_of(list, "areas")) do
         need(area, "table", "area %d", i)
@@ -195,6 +203,7 @@ local function read_areas(list, out)
     end
 end
 
+--- Rejects the plan if it declares its categories or tables, and a seat or area uses one that is not declared.
 local function check_names(rows, areas, categories, tables)
     local known = categories and set_of(categories)
     local known_tables = tables and set_of(tables)

@@ -9,6 +9,7 @@ local STRAIGHT = 0.35 -- A row is not straight if a seat is further than this mu
 
 local function distance(a, b) return math.sqrt((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2) end
 
+--- Sorts `list` in place and returns its lower median, or 0 if it is empty.
 local function median(list)
     table.sort(list)
     return list[(#list + 1) // 2] or 0

@@ -29,6 +29,7 @@ local function text_of(object, name, where)
     return value == nil and "" or tostring(math.type(value) == "float" and math.tointeger(value) or value)
 end
 
+--- Returns an object's absolute coordinates, given those of its parent. A missing coordinate counts as 0.
 local function position_of(object, dx, dy, where, notes)
     local position = type(object.position) == "table" and object.position or {}
     local x, y = tonumber(position.x), tonumber(position.y)
@@ -38,6 +39,7 @@ local function position_of(object, dx, dy, where, notes)
     return (x or 0) + dx, (y or 0) + dy
 end
 
+--- Converts a pretix seat. `x` and `y` are the coordinates of its row.
 local function read_seat(seat, x, y, where, notes)
     x, y = position_of(need_table(seat, where, "a seat"), x, y, where, notes)
     local category, guid = words.trim(text_of(seat, "category", where)), text_of(seat, "seat_guid", where)
@@ -46,6 +48,7 @@ local function read_seat(seat, x, y, where, notes)
         restricted = seat.restricted == true or nil, category = category ~= "" and category or "default" }
 end
 
+--- Converts a pretix row, and sorts its seats into physical order. `x` and `y` are the coordinates of its zone.
 local function read_row(row, section, x, y, where, notes)
     local seats = need_table(need_table(row, where, "the row").seats, where, "seats")
     x, y = position_of(row, x, y, where, notes)

@@ -31,6 +31,7 @@ end
 
 local function is_word(set, token) return token ~= nil and set[words.fold(token)] == true end
 
+--- Returns true if a token is a numeric range of seats, such as "1-12".
 local function is_range(token)
     local run = seat_numbers.item(token)
     return run ~= nil and run.first ~= nil and not run.letters

@@ -16,6 +16,7 @@ local QUOTE_BYTES_MAX = 60
 --- A line, a position that is already text (such as "zone Stalls, row 3"), or nil for the whole plan.
 ---@alias PlanPosition PlanLine|string|nil
 
+--- Converts a column number to spreadsheet letters, for example 27 to "AA".
 local function column_letters(column)
     local letter = string.char(65 + (column - 1) % 26)
     return column > 26 and column_letters((column - 1) // 26) .. letter or letter
@@ -58,6 +59,7 @@ function M.list(names)
     return table.concat(quoted, ", ")
 end
 
+--- Formats a message, prefixed with its position in the plan if `line` is given.
 local function sentence(line, column, format, ...)
     return (line and M.where(line, column) .. ": " or "") .. format:format(...)
 end

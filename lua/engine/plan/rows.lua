@@ -120,6 +120,7 @@ local function check_letter_order(row, notes)
     end
 end
 
+--- Puts a row's seats into physical order, by their coordinates if all have them. Otherwise it checks their numbering.
 local function arrange(row, notes)
     local placed, numbered = true, true
     for _, seat in ipairs(row.seats) do

@@ -44,11 +44,13 @@ function M.plain_number(text)
     return number and tostring(number) or text:match "^(%d+)%.0+$" or text
 end
 
+--- Classifies a word as one end of a range: "number" (12), "label" (A12), "lettered" (12A), "letters" (AB), or nil.
 local function end_kind(word)
     return word:find "^%d+$" and "number" or word:find("^" .. LETTERS .. "%d+$") and "label"
         or word:find "^%d+%a$" and "lettered" or word:find "^%u%u?$" and "letters" or nil
 end
 
+--- Appends a word and its position to `tokens`. A word that completes a range such as "1 to 12" is merged into "1-12".
 local function push_token(tokens, word, at)
     local n = #tokens
     local left = n >= 2 and THROUGH[tokens[n]] and end_kind(tokens[n - 1])
@@ -79,10 +81,12 @@ function M.tokenize(text)
     return tokens
 end
 
+--- Returns a range of seats from `first` to `last` in either direction. `format` turns each value into a seat number.
 local function range(text, first, last, format)
     return { text = text, first = first, last = last, step = first <= last and 1 or -1, format = format }
 end
 
+--- Returns the range between two strings of digits, or nil if they are too long. With a row name, zero padding is kept.
 local function number_range(text, first, last, row)
     if #first > DIGITS_MAX or #last > DIGITS_MAX then return nil end
     local padded = row and #first == #last and (first:find "^0" or last:find "^0")
@@ -91,12 +95,14 @@ local function number_range(text, first, last, row)
     return run
 end
 
+--- Returns the range of seats between two letters, as in "1A-1F".
 local function letter_range(text, first, last, row)
     local run = range(text, first:byte(), last:byte(), "%c")
     run.row, run.letters = row, true
     return run
 end
 
+--- Parses a token such as "1-12", "A1-A6", "1A-1F" or "A-F" into a range, or returns nil.
 local function parse_range(token)
     local first, last = token:match "^(%d+)%-(%d+)$"
     if first then return number_range(token, first, last) end
@@ -154,6 +160,8 @@ local function apply_parity(run, parity)
     return (run.last - run.first) * direction >= 0
 end
 
+--- Parses the seat or range at token `i`, with an optional "odd" or "even". Returns it and the next token's index, or
+--- nil.
 local function run_at(tokens, i)
     local parity, at = parity_at(tokens, i)
     local run = M.item(tokens[at])

@@ -12,6 +12,7 @@ local M = {}
 
 local clean = words.clean
 
+--- Returns true if `value` looks like a bookable object in a seats.io report.
 local function is_object(value)
     return type(value) == "table" and type(value.label) == "string"
         and (value.objectType ~= nil or type(value.labels) == "table" or value.categoryLabel ~= nil)
@@ -81,6 +82,7 @@ local function arrange(seats)
     return out
 end
 
+--- Converts a seats.io object to a seat. `parent` is the label of its row or table.
 local function read_seat(object, parent)
     local labels = type(object.labels) == "table" and object.labels or {}
     return {

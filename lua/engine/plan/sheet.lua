@@ -41,6 +41,7 @@ local whole_number = seat_numbers.plain_number
 
 -- ---- Names and attributes ----
 
+--- Returns a line's section name, which joins its heading and its section columns, or else the default section.
 function Reader:section(line)
     local name = line.heading
     for _, column in ipairs(self.section_columns) do
@@ -55,6 +56,7 @@ function Reader:section(line)
     return name and self.cleaned[name] or self.default_section
 end
 
+--- Returns a line's row name, or "FIRST-LAST" if it covers a range of rows.
 function Reader:row_text(line)
     local at = self.at
     if at.first_row then
@@ -67,6 +69,7 @@ function Reader:row_text(line)
     return self.row_names[text]
 end
 
+--- Returns a line's validated category, or "default" if it has none.
 function Reader:category(line)
     local column = self.at.category
     local text = line[column] or ""
@@ -95,6 +98,7 @@ function Reader:category(line)
     return self.categories[text]
 end
 
+--- Returns the number in a line's "x" or "y" column, or nil if the cell is empty. A decimal comma is accepted.
 function Reader:coordinate(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
@@ -106,6 +110,8 @@ function Reader:coordinate(line, role)
     return number
 end
 
+--- Returns true if a line's yes/no column for `role` says yes. Rejects the plan if the cell is neither yes, no nor
+--- empty.
 function Reader:flag(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
@@ -168,6 +174,7 @@ function Reader:parse_seats(text)
     return label and { label } or false
 end
 
+--- Returns the number of seats that a cell gives, such as "12" or "12 seats", or rejects the plan.
 function Reader:count_in(line, column)
     local text = whole_number(line[column] or "")
     local digits, unit = text:match "^(%d+)%s*(%D*)$"
@@ -200,6 +207,7 @@ function Reader:range_text(line)
     return ("%s-%s%d"):format(first, prefix, tonumber(digits) + step * (self:count_in(line, at.count) - 1))
 end
 
+--- Returns a line's numbering, such as " odd", to append to a seat range. It is "" for consecutive numbers.
 function Reader:numbering(line)
     local text = line[self.at.numbering] or ""
     local key = words.key(text)
@@ -315,6 +323,7 @@ function Reader:check_count(line, count)
     end
 end
 
+--- Adds all seats that one line of the table or grid describes to their rows.
 function Reader:read_seats(line)
     local section, row_text, seats = self:section(line), self:row_text(line), {}
     local entries, runs, column = nil, {}, nil
@@ -352,6 +361,7 @@ function Reader:unnamed_row(line, section)
     return tostring(self.positions[section])
 end
 
+--- Returns true if a line describes a standing area: it has a capacity, but no row or no seat numbers.
 function Reader:is_area(line)
     local at = self.at
     if (line[at.capacity] or "") == "" or self.layout.cells then return false end
@@ -359,6 +369,7 @@ function Reader:is_area(line)
     return self.has_seat_column and not (line[at.seat or at.first or at.last or at.count or at.label] or ""):find "%d"
 end
 
+--- Adds the standing area that a line describes to the plan.
 function Reader:read_area(line)
     local at, name = self.at, ""
     for _, role in ipairs { "label", "seat", "section", "level" } do
@@ -381,6 +392,7 @@ end
 
 -- ---- The table as a whole ----
 
+--- Returns a string that is the same for all lines with the same section and row.
 function Reader:row_key(line)
     local key = (line.heading or "") .. "\0" .. (line[self.row_column or self.at.first_row] or "")
     for _, column in ipairs(self.section_columns) do key = key .. "\0" .. (line[column] or "") end
@@ -479,6 +491,7 @@ function Reader:unused_columns(data)
     return unused
 end
 
+--- Adds notes about columns whose role was guessed, and about the `unused` columns, which are ignored.
 function Reader:note_columns(data, header, unused)
     local layout, named, unnamed = self.layout, {}, {}
     for column, name in ipairs(layout.names) do
@@ -537,6 +550,7 @@ function Reader:check_total(total, since_last, all)
     end
 end
 
+--- Creates the reader for a table whose columns `layout` describes. It reads the lines in `data` into `rows`.
 local function new_reader(layout, data, section_columns, rows, default_section)
     local at = layout.at
     local self = setmetatable({ layout = layout, at = at, rows = rows, notes = rows.notes, checked = {}, filled = {},

@@ -37,6 +37,7 @@ function M.check_name(line, column, what)
     end
 end
 
+--- Joins a line's non-empty cells with spaces.
 local function text_of(line)
     local cells = {}
     for _, cell in ipairs(line) do
@@ -57,6 +58,7 @@ local function first_cell(line)
     return first, false
 end
 
+--- Returns true if a line repeats the table's header, whose cells are `names`.
 local function is_header_again(line, names)
     for column, name in ipairs(names) do
         if (line[column] or "") ~= name then return false end
@@ -227,6 +229,7 @@ local function fill_merged(data, column, parent, layout, notes)
     notes:note(first_empty, column, "the empty cells of this column were read as merged with the cell above")
 end
 
+--- Joins a line's cells in the listed columns with "/".
 local function values_of(line, list)
     local values = {}
     for i, column in ipairs(list) do values[i] = line[column] or "" end
@@ -247,6 +250,8 @@ local function varying_columns(data, list)
     return #varying > 0 and varying or list
 end
 
+--- Returns the one hall in `names` that `wanted` identifies, or rejects the plan. `first_lines` maps each hall to its
+--- first line, and `list` has the hall columns.
 local function find_hall(names, first_lines, list, wanted)
     if first_lines[wanted] then return wanted end
     local found, key = {}, words.key(wanted)

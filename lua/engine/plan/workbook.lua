@@ -60,6 +60,7 @@ function Book:add_sheet(name, hidden)
     return sheet
 end
 
+--- Adds `cells` to the workbook's size, and rejects the workbook if it is too large.
 function Book:count(cells)
     self.cells = self.cells + cells
     if self.cells > M.CELLS_MAX then
@@ -67,6 +68,8 @@ function Book:count(cells)
     end
 end
 
+--- Stores a cell's text at line `number` of a sheet, filling skipped columns with "". `hidden` is true for a hidden
+--- line.
 function Book:set(sheet, number, column, text, hidden)
     local line = sheet.by_number[number]
     if not line then
@@ -117,6 +120,7 @@ local function relationships(unpack, part)
     return found
 end
 
+--- Returns the path of the first .xlsx relationship of the wanted type, or nil.
 local function path_of_type(list, wanted)
     for _, relationship in ipairs(list) do
         if relationship.type == wanted then return relationship.path end
@@ -143,6 +147,8 @@ local function read_string(next_event, parent)
     end)))
 end
 
+--- Returns the list of shared strings of an .xlsx file, which is empty if `path` is nil. `unpack` reads an archive
+--- member.
 local function read_shared_strings(book, unpack, path)
     local strings, next_event = {}, path and events(unpack(path), path)
     for kind, element in next_event or next, {} do
@@ -235,6 +241,7 @@ local function read_xlsx_cell(next_event, attributes, context)
     return format and format ~= "date" and text:find "^%d+$" and ("0"):rep(format - #text) .. text or text
 end
 
+--- Reads a worksheet's cells and merged ranges from the XML iterator `next_event` into `sheet`.
 local function read_xlsx_sheet(book, sheet, next_event, context)
     local number, column, hidden = 0, 0, false
     for kind, element, attributes in next_event do
@@ -254,6 +261,7 @@ local function read_xlsx_sheet(book, sheet, next_event, context)
     end
 end
 
+--- Lists an .xlsx file's sheets in `book`, and reads those that `is_wanted` selects. `unpack` reads an archive member.
 local function read_xlsx(book, unpack, is_wanted)
     local main = path_of_type(relationships(unpack, ""), "officeDocument")
     if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
@@ -339,6 +347,7 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
     end
 end
 
+--- Lists the sheets in an .ods file's content.xml in `book`, and reads those that `is_wanted` selects.
 local function read_ods(book, content, is_wanted)
     local next_event = events(content, "content.xml")
     local hidden_styles, style, sheet, number, is_spreadsheet = {}, nil, nil, 1, false

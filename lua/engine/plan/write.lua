@@ -4,6 +4,7 @@ local M = {}
 local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "y", "table", "accessible", "companion",
     "restricted", "aisle", "capacity" }
 
+--- Formats a value as a CSV cell, quoting it if necessary.
 local function cell(value)
     if value == nil then return "" end
     if value == true then return "yes" end

@@ -42,6 +42,7 @@ local function find_directory(bytes)
     return integer(bytes, record + 16, 4)
 end
 
+--- Replaces an entry's placeholder sizes and offset with the values in the ZIP64 extra field between `at` and `stop`.
 local function read_zip64_fields(bytes, at, stop, entry)
     while at + 4 <= stop and integer(bytes, at, 2) ~= 1 do at = at + 4 + integer(bytes, at + 2, 2) end
     at = at + 4
@@ -50,6 +51,7 @@ local function read_zip64_fields(bytes, at, stop, entry)
     end
 end
 
+--- Returns the entries of the archive's central directory, by lowercase path.
 local function read_directory(bytes)
     local entries, at = {}, find_directory(bytes)
     while has_signature(bytes, at, DIRECTORY_ENTRY) do
