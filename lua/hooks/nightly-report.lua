@@ -25,6 +25,7 @@ local function sales(event)
     return orders, revenue, currency
 end
 
+--- Returns one row per event, with its seat counts, orders and revenue.
 local function report()
     local rows = json.list()
     for event in usher.each("events", { linearizable = true }) do
@@ -37,6 +38,7 @@ local function report()
     return rows
 end
 
+--- Formats the report's rows as CSV with a header line.
 local function csv(rows)
     local lines = { table.concat(COLUMNS, ",") }
     for _, row in ipairs(rows) do
@@ -47,6 +49,7 @@ local function csv(rows)
     return table.concat(lines, "\n") .. "\n"
 end
 
+--- Appends the current report to the file report-DAY.csv.
 local function write(day)
     local file = ("report-%s.csv"):format(day)
     local done, message, code = append(file, csv(report()))
@@ -61,6 +64,7 @@ local function stored_value(key)
     return response and response.value
 end
 
+--- Posts the current report as CSV to the URL that is stored under the key report/url.
 local function send(day)
     local url = stored_value "report/url"
     if not url then

@@ -14,6 +14,7 @@ on("commit", function(entry)
     end
 end, { where = "leader" })
 
+--- Formats a map from event to number of seats sold as a chat message, with one line per event.
 local function text_of(seats)
     local lines = {}
     for event, count in pairs(seats) do
