@@ -17,6 +17,7 @@ function M.env(getenv)
     end
 end
 
+--- Raises an error if `value`, or anything nested in it, refers to an environment variable that is not set.
 local function reject_unset(path, value)
     if type(value) ~= "table" then return end
     if types.is_unset(value) then
@@ -74,6 +75,7 @@ local function select_profile(profiles, name)
     return checked[name]
 end
 
+--- Adds `shift` to the port of every node and of the HTTP listener in the profile called `name`.
 local function shift_ports(name, profile, shift)
     local function shifted(address)
         local host, port = address:match "^(.*):(%d+)$"
@@ -122,6 +124,7 @@ local function json_members(record_keys, record, quote)
     return table.concat(members, ",")
 end
 
+--- Encodes a configuration value as JSON according to its declared type. `quote` encodes strings.
 function to_json(value_type, value, quote)
     if type(value) == "string" then return quote(value) end
     if type(value) ~= "table" then return tostring(value) end

@@ -77,6 +77,7 @@ function M.is_unset(value) return getmetatable(value) == Unset end
 
 function Unset.__concat(a, b) return M.is_unset(a) and a or b end
 
+--- Validates a value with its type, and returns its long form. An unset environment variable is passed through.
 local function check(value_type, path, value)
     if M.is_unset(value) then return value end
     return value_type.check(path, value)

@@ -36,6 +36,7 @@ end
 
 local FIELDS = { url = "string", method = "string", headers = "table", body = true, timeout = true }
 
+--- Raises an error if the table given to http{...} lacks a URL, or has an unknown field or one of the wrong type.
 local function check(request)
     if type(request) ~= "table" or type(request.url) ~= "string" then
         error('http expects a table: http{ url = "https://hooks.example/new", body = { ... } }', 3)

@@ -9,6 +9,8 @@ local KEYWORDS = { "and", "break", "do", "else", "elseif", "end", "false", "for"
 
 local definitions = usher.commands() or {}
 
+--- Returns a true value if `text` is a command followed by arguments, rather than Lua code that starts with the same
+--- name.
 local function is_command(text)
     local word, rest = text:match("^%s*([%w_-]+)(.*)$")
     if not word then return false end
@@ -22,6 +24,7 @@ end
 
 local items, seen = json.list(), {}
 
+--- Adds a completion candidate if it starts with `prefix` and is new. `open` means that the word continues after it.
 local function add(text, help, open, prefix)
     if type(text) == "string" and text:sub(1, #prefix) == prefix and not seen[text] then
         seen[text] = true
@@ -29,6 +32,7 @@ local function add(text, help, open, prefix)
     end
 end
 
+--- Returns a short preview of a Lua value, to show beside its name.
 local function describe(value)
     if type(value) == "table" or type(value) == "function" then return type(value) end
     local text = tostring(value):gsub("%c", " ")
@@ -53,6 +57,7 @@ local function add_fields(value, prefix)
     end
 end
 
+--- Adds the Lua globals and keywords that start with `prefix` to the completion candidates.
 local function add_names(prefix)
     for _, source in ipairs { env, shared } do
         for key, value in pairs(source) do
@@ -100,6 +105,7 @@ end
 
 local function sort_items() table.sort(items, function(a, b) return a.text < b.text end) end
 
+--- Adds the candidates for the end of a line of Lua, and returns the offset at which the completed word starts.
 local function complete_lua(text)
     local path = text:match("[%w_%.:%[%]]*$")
     local named = add_argument_names(text)

@@ -31,6 +31,7 @@ local function is_plain(text)
     return #text <= PLAIN_TEXT_BYTES_MAX and not text:find "[^ -~]" and not text:find("=?", 1, true)
 end
 
+--- Returns text as a safe header value: on one line, and MIME-encoded unless it is plain.
 local function header_text(text)
     text = single_line(text)
     return is_plain(text) and text or encoded_words(text)
@@ -84,6 +85,7 @@ local function single_part(headers, content)
     return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. table.concat(lines)
 end
 
+--- Returns a UTF-8 MIME part of type text/SUBTYPE, with CR LF line endings.
 local function text_part(subtype, text)
     return single_part(("Content-Type: text/%s; charset=UTF-8"):format(subtype), (text:gsub("\r?\n", "\r\n")))
 end

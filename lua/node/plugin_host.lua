@@ -31,6 +31,7 @@ local M = {}
 ---@field run_timer fun(name: string)
 ---@field commands table[] The definitions of its node commands, whose `run` receives the plugin's `ctx`.
 
+--- Converts its arguments to strings, and joins them with spaces.
 local function joined(...)
     local parts = table.pack(...)
     for i = 1, parts.n do parts[i] = tostring(parts[i]) end

@@ -33,6 +33,7 @@ local function parse_multipart(body, boundary)
     return first, all
 end
 
+--- Returns the fields of a multipart or URL-encoded request body. Any other body has no fields.
 local function parse_form(req)
     local content_type = req.headers["content-type"] or ""
     local media_type = content_type:lower():match "^[^; ]*"
@@ -44,6 +45,7 @@ end
 --- The fields of a request that are computed when the route first reads them.
 local LAZY = {}
 
+--- Computes req.headers on first use, joining the values of repeated headers.
 function LAZY.headers(req)
     local headers = {}
     for name, value in (req.raw_headers or ""):gmatch "([^:]+):([^\n]*)\n" do
@@ -59,6 +61,7 @@ function LAZY.query_all(req) return (select(2, url.parse_query(req.raw_query or 
 function LAZY.form(req) return (parse_form(req)) end
 function LAZY.form_all(req) return (select(2, parse_form(req))) end
 
+--- Computes req.json on first use. It is nil if the body is not valid JSON.
 function LAZY.json(req)
     local ok, value = pcall(json.decode, req.body)
     if ok then return value end
@@ -74,6 +77,7 @@ local Request = {
     __metatable = false,
 }
 
+--- Returns the decoded values of a route's named path segments, by name.
 local function path_parameters(route, path)
     local params, values = {}, { path:match(route.pattern) }
     for i, name in ipairs(route.names) do params[name] = url.decode(values[i]) end
@@ -92,6 +96,7 @@ local RESERVED = { ["connection"] = true, ["content-length"] = true, ["date"] = 
 local PAGE_POLICY = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
     .. "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'self'\r\n"
 
+--- Returns a response header's value as a string, and raises an error if it is not a valid one.
 local function header_value(name, value)
     if math.type(value) then return tostring(value) end
     if type(value) ~= "string" then invalid("the header %s must be a string or a number", name) end

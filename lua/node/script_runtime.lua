@@ -137,6 +137,7 @@ local function call(name, ...) return host.call(table.unpack(call_arguments(name
 
 local PAGE_MAX = 1000 -- The maximum number of rows that a list command returns.
 
+--- Returns true if the command called `name` has an argument called `option`.
 local function has_option(name, option)
     for _, argument in ipairs((host.define(name) or { args = {} }).args) do
         if argument.name == option then return true end
@@ -166,6 +167,7 @@ local function next_page(name, arguments, last)
     return checked_page(name, host.call(table.unpack(words)))
 end
 
+--- Returns true if a command's arguments include the option --limit.
 local function has_limit(words)
     for _, one in ipairs(words) do
         if one == "--" then return false end

@@ -20,6 +20,7 @@ local function split(line)
     return words
 end
 
+--- Returns the JSON text for a command-line value, according to its argument's type.
 local function json_of(argument, text)
     local is_number = (argument.type == "int" or argument.type == "money") and text:find "^%-?%d+$"
     local is_boolean = argument.type == "bool" and (text == "true" or text == "false")

@@ -38,6 +38,7 @@ local COMMON_ARGUMENTS = {
     contact = { name = "contact", schema = "Contact", required = true, help = "the buyer's contact details" },
 }
 
+--- Returns the JSON Schema of a seat argument, which is a string or an object.
 local function seat_schema()
     return { anyOf = { { type = "string" }, schema.object {
         { "seat", "string", "The label of the seat or area." },
@@ -53,6 +54,7 @@ local function is_comma_separated(argument)
     return argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) ~= nil
 end
 
+--- Returns the JSON Schema of one argument of a command.
 local function argument_schema(command, argument)
     local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
         or is_comma_separated(argument) and "string|string[]"
@@ -72,6 +74,7 @@ local function select_arguments(command, names)
     return selected
 end
 
+--- Returns the OpenAPI request body that has these arguments as the members of a JSON object.
 local function request_body(command, arguments)
     local properties, required = {}, json.list()
     for _, argument in ipairs(arguments) do
@@ -105,6 +108,7 @@ local function command_response(command)
         content = content("application/json", ok and result or {}) }
 end
 
+--- Returns the OpenAPI content of an event stream. Its messages are described only if input.streams is set.
 local function stream_content(input)
     if not input.streams then return content("text/event-stream", { type = "string" }) end
     return { ["text/event-stream"] = { itemSchema = { type = "object", required = { "data" }, properties = {
@@ -114,6 +118,7 @@ local function stream_content(input)
     } } } }
 end
 
+--- Returns the OpenAPI responses of a route, by HTTP status.
 local function route_responses(input, route, command)
     local responses, success = error_responses(input, command), { description = "The request succeeded." }
     success.content = route.stream and stream_content(input)
@@ -129,6 +134,7 @@ end
 
 -- ---- Operations --------------------------------------------------------------------------------
 
+--- Returns the OpenAPI operation for POST /v1/COMMAND.
 local function command_operation(input, command)
     local writes = command.kind == "transaction" and not command.read
     local common = writes and "dry_run" or command.read and "min_index local linearizable" or ""
@@ -148,6 +154,7 @@ local function command_operation(input, command)
     return operation
 end
 
+--- Returns the OpenAPI path, query and header parameters of a route, whose first two elements are its method and path.
 local function route_parameters(route, command, arguments)
     local parameters = json.list()
     local function add(parameter) parameters[#parameters + 1] = parameter end
@@ -182,6 +189,7 @@ local function guest_route(command)
         summary = command.summary, response = typed and command.response or "any" }
 end
 
+--- Returns the OpenAPI operation of a route. `command` is the command that it runs, if any.
 local function route_operation(input, route, command)
     local arguments = command and select_arguments(command, argument_names(route, command)) or {}
     local operation = {
@@ -203,6 +211,7 @@ local function route_operation(input, route, command)
     return operation
 end
 
+--- Returns the OpenAPI paths for all commands, guest routes and fixed routes.
 local function paths_of(input)
     local paths, commands = {}, {}
     for _, command in ipairs(input.commands) do
@@ -223,6 +232,7 @@ local function paths_of(input)
     return paths
 end
 
+--- Returns the OpenAPI description of each kind of webhook message.
 local function webhooks()
     local all = {}
     for _, message in ipairs(http.webhooks) do
@@ -248,10 +258,12 @@ end
 
 -- ---- The document ------------------------------------------------------------------------------
 
+--- Returns an OpenAPI header parameter.
 local function header(name, type, description, required)
     return { name = name, ["in"] = "header", schema = { type = type }, description = description, required = required }
 end
 
+--- Returns the OpenAPI components: the shared schemas, security schemes, parameters, headers and responses.
 local function components(input)
     local codes = {}
     for i, kind in ipairs(input.errors) do codes[i] = kind.code end
