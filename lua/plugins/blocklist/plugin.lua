@@ -4,6 +4,7 @@ local function check(tx, ask)
     return true
 end
 
+--- Adds a customer to the blocklist or removes them, according to req.verb.
 local function change(tx, req)
     tx:set(req.customer, req.verb == "add" or nil)
     return { customer = req.customer, blocked = req.verb == "add" }

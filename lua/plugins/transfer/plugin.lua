@@ -12,6 +12,7 @@ local function creditor_reference(attempt_id)
     return ("RF%02d%s"):format(98 - remainder, body)
 end
 
+--- Returns the bank transfer instructions for an attempt, unless the event starts before the payment deadline.
 local function start(ctx, attempt, checkout)
     if checkout.starts_at and checkout.starts_at < attempt.expires_at then
         return nil, "the event is too soon for a bank transfer; please choose another way to pay"
@@ -21,6 +22,7 @@ local function start(ctx, attempt, checkout)
         reference = reference, amount = attempt.amount, currency = attempt.currency, ["until"] = attempt.expires_at } }
 end
 
+--- Reports an attempt as open until its deadline. There is no provider to ask, because staff record the transfers.
 local function fetch(_, attempt)
     return { status = attempt.status == "open" and attempt.expires_at > now() and "open" or "expired" }
 end
