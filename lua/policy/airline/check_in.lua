@@ -4,6 +4,7 @@
 -- Times before departure. Check-in closes when the sale does: see the window rule in policy.lua.
 local OPENS_MS, CLOSES_MS = 24 * 60 * 60 * 1000, 45 * 60 * 1000
 
+--- Returns cabin.count free seats in a cabin, adjacent ones if possible. Denies boarding if there are too few.
 local function choose_seats(cabin)
     local runs = cabin.event:runs { category = cabin.category, min = cabin.count }
     if #runs == 0 then runs = cabin.event:runs { category = cabin.category } end
@@ -35,6 +36,7 @@ local function cabins_of(order)
     return cabins
 end
 
+--- Returns true if check-in for a flight is open now.
 local function is_open(tx, event)
     local left = event.start - tx.now
     return left <= OPENS_MS and left > CLOSES_MS
@@ -53,6 +55,7 @@ local function seats_by_cabin(tx, order)
     return free
 end
 
+--- Replaces a booking's unassigned cabin places with specific seats.
 local function check_in(tx, req)
     local order, all = req.order, {}
     if order.status ~= "booked" then

@@ -6,6 +6,7 @@ local function free_table(event, guests)
     end
 end
 
+--- Books the seats of a free table for the party, and stores the table and party size in the order.
 local function reserve(tx, req)
     if req.guests < 1 then deny { code = "BADARG", message = "there must be at least 1 guest" } end
     local seats = free_table(req.event, req.guests)

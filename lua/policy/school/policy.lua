@@ -1,6 +1,7 @@
 -- School visits to a museum. A class needs a teacher, and one teacher is admitted free for every 15 students.
 local rules = require "usher.rules"
 
+--- Returns how many places in the request have the ticket type `kind`.
 local function count(ask, kind)
     local n = 0
     for _, place in ipairs(ask.seats) do

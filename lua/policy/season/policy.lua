@@ -6,6 +6,7 @@
 local codes = require "usher.codes"
 local rules = require "usher.rules"
 
+--- Returns the seats of event `new` that are free and have the same labels as the order's seats at event `old`.
 local function seats_of(order, old, new)
     local seats = {}
     for _, place in ipairs(order.seats) do
@@ -15,6 +16,8 @@ local function seats_of(order, old, new)
     return seats
 end
 
+--- Holds each customer's seats from the old event in the new one. It stops early and returns `next` if half the budget
+--- is used.
 local function renew(tx, req)
     local held = 0
     if req["until"] <= tx.now then deny { code = "BADARG", message = "--until must be in the future" } end

@@ -3,6 +3,7 @@
 --- stay free for long journeys.
 local scores = require "usher.scores"
 
+--- Holds the same seats on every leg of a journey.
 local function ride(tx, req)
     if req.from < 1 or req.to <= req.from then
         deny { code = "BADARG", message = "a journey must end at a later stop than it starts" }
