@@ -4,6 +4,7 @@
 --- The file is also an example of how to add commands: write a file like this one, list it under `scripts` in the
 --- profile, and run `scripts reload`.
 
+--- Returns the event IDs that start with `prefix`, for tab completion.
 local function showtime_ids(prefix)
     local out = {}
     for event in usher.each("events", { limit = 1000 }) do
@@ -28,6 +29,7 @@ local function write(ctx, name, arguments)
     return usher[name](arguments)
 end
 
+--- Adds a showtime as an event, and returns a confirmation text.
 local function add_showtime(ctx, req)
     local about = { title = req.movie, time = req.time }
     local event, message, code, hint = write(ctx, "add_event", { req.showtime, req.theater,
@@ -42,6 +44,7 @@ local function remove_showtime(ctx, req)
     return ("Showtime %s removed"):format(req.showtime)
 end
 
+--- Returns a table of all events, in the terms of a cinema.
 local function get_showtimes()
     local list = json.list()
     for event in usher.each("events") do
@@ -52,6 +55,7 @@ local function get_showtimes()
     return list, { columns = { "id", "movie", "time", "theater", "free", "reserved" } }
 end
 
+--- Books seats for a showtime, and returns a confirmation text.
 local function reserve_seat(ctx, req)
     local order, message, code, hint = write(ctx, "book", { req.showtime, req.user,
         table.unpack(req.seats) })
@@ -77,6 +81,7 @@ local function get_state(_, req)
     return state, { columns = { "showtime", "free", "reservedSeats" } }
 end
 
+--- Returns the newest log entries as text, one per line.
 local function get_logs(_, req)
     local rows, message, code, hint = usher.log { limit = req.count }
     if not rows then return nil, message, code, hint end
@@ -109,6 +114,7 @@ end
 
 local COUNT = { "count", "int", default = "20", help = "the number of entries" }
 
+--- Defines a node command in the group "classic".
 local function classic(definition)
     definition.kind, definition.group, definition.since = "node", "classic", "0.1.0"
     return command(definition)

@@ -74,6 +74,7 @@ local function move_showtimes(showtimes)
     end
 end
 
+--- Creates the event for a showtime and books its paid seats, unless the event already exists.
 local function add_showtime(showtime, movie)
     local id, theater = id_of(showtime.id), id_of(showtime.theaterId)
     local about = { title = movie.title, duration = tonumber(movie.duration) or movie.duration, time = showtime.time,
@@ -91,6 +92,7 @@ local function add_showtime(showtime, movie)
     end
 end
 
+--- Adds the cinema's theaters as charts and its showtimes as events.
 local function import()
     check_input()
     local movies = {}

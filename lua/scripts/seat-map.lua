@@ -13,6 +13,7 @@ if not map then return nil, message, code, hint end
 local MARKS = { held = "h", booked = "X", blocked = "#" }
 local letters, categories = {}, {}
 
+--- Returns the letter that represents a category, assigning the next one on first use.
 local function letter_of(category)
     if not letters[category] then
         categories[#categories + 1] = category
@@ -21,12 +22,14 @@ local function letter_of(category)
     return letters[category]
 end
 
+--- Returns the character that represents a seat on the map.
 local function mark_of(seat)
     if seat.status ~= "free" then return MARKS[seat.status] end
     if by_category then return letter_of(seat.category) end
     return seat.accessible and "w" or "."
 end
 
+--- Returns one row of the seat map as text, with a gap at each aisle.
 local function draw(row)
     local marks = {}
     for _, seat in ipairs(row.seats) do
