@@ -46,6 +46,8 @@ local SAFE_SCHEMES = set_of "http https mailto tel cid"
 -- `position`, and returns where to continue, or nil at the end of the text.
 local states = {}
 
+--- Scans HTML text from offset `at` to the next tag or comment, updating the parser state `position`. Returns the next
+--- offset, or nil.
 function states.text(position, text, at)
     local start, name, after = text:match("()<(/?[%w!:-]*)()", at)
     if name and name:find "^!%-%-" then
@@ -57,12 +59,14 @@ function states.text(position, text, at)
     return after
 end
 
+--- Scans to the end of an HTML comment, updating the parser state `position`. Returns the next offset, or nil.
 function states.comment(position, text, at)
     local after = text:match("%-%->()", at)
     if after then position.state = "text" end
     return after
 end
 
+--- Scans the next attribute or the end of a tag, updating the parser state `position`. Returns the next offset, or nil.
 function states.tag(position, text, at)
     local name, quote, after = text:match("^[%s/]*([^%s/>=]+)%s*=%s*([\"'])()", at)
     if name then
@@ -75,12 +79,15 @@ function states.tag(position, text, at)
     return after
 end
 
+--- Scans to the end of a quoted attribute value and returns the next offset. If it does not end here, records its text
+--- so far.
 function states.attribute(position, text, at)
     local after = text:match(position.quote .. "()", at)
     if after then position.state = "tag" else position.prefix = position.prefix .. text:sub(at) end
     return after
 end
 
+--- Scans to the closing tag of a script or style element. Returns the next offset, or nil.
 function states.code(position, text, at)
     local after = text:lower():match("</" .. position.element .. "()", at)
     if after then position.state, position.element = "tag", "/" end

@@ -30,6 +30,7 @@ local function customer_key(event, customer) return key_prefix(event) .. "c:" ..
 local function line_prefix(event) return key_prefix(event) .. "l:" end
 local function quota_key(event) return ("queue:%s"):format(event.id) end -- Stores the current minute's quota.
 
+--- Defines a client command of the waiting room, whose arguments are an event and a customer.
 local function queue_command(name, summary, run)
     return command { name = name, group = "orders", kind = "transaction", access = "client",
         summary = summary, example = name .. " 1 ann",
@@ -83,6 +84,8 @@ local function status_response(tx, event, customer, spec)
     return out
 end
 
+--- Adds a customer to an event's queue unless they are in it, and returns their status. Those who join before it opens
+--- get a random position.
 local function join(tx, req, spec)
     advance(tx, req.event, spec)
     local entry = tx:get(customer_key(req.event, req.customer))

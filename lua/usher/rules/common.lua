@@ -58,6 +58,7 @@ local function parse_parameter(level, rule, name, kind, value)
     misuse(level + 1, "%s: %s must be %s", rule, name, KINDS[kind][1])
 end
 
+--- Returns a table's keys, sorted and separated by commas.
 local function key_names(keys)
     local out = {}
     for key in pairs(keys) do out[#out + 1] = tostring(key) end

@@ -202,12 +202,14 @@ function M.hold_cap(n, spec)
     }
 end
 
+--- Raises an error if the rule `overbook` was given a list of exempt roles.
 local function reject_exempt(roles)
     if type(roles) == "table" then -- A number would be the percentage for an area named "exempt".
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end
 
+--- Raises an error unless `areas` maps area names to overbooking percentages from 100 to 1000.
 local function check_percentages(areas)
     if type(areas) ~= "table" or next(areas) == nil then
         common.misuse(3, "overbook: a table of areas and percentages is expected, such as { FLOOR = 110 }")

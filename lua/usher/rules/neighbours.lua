@@ -45,6 +45,7 @@ function M.adjacent(spec)
     }
 end
 
+--- Returns true if the request `ask` gives up this seat.
 local function vacates(ask, seat)
     for _, place in ipairs(ask.leaves) do
         if place.seat == seat then return true end

@@ -74,6 +74,7 @@ local function covers_seat(seat, word)
     return seat.position >= low and seat.position <= high
 end
 
+--- Validates and returns one sales channel of the rule `channels`. `number` is its position, for error messages.
 local function parse_channel(number, spec)
     local what = ("channels: channel %d"):format(number)
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
@@ -100,6 +101,7 @@ local function check_channels(list)
     if fault then common.misuse(3, "channels%s", fault) end
 end
 
+--- Returns true if the request `ask` has one of a sales channel's access codes, or its user has one of its roles.
 local function has_access(channel, ask)
     for _, key in ipairs(channel.keys or {}) do
         if code_data.has(ask, key) then return true end
@@ -110,6 +112,7 @@ local function has_access(channel, ask)
     return false
 end
 
+--- Returns true if a sales channel includes this seat, by section, category or label.
 local function has_seat(channel, seat)
     if channel.in_section[seat.section] or channel.in_category[seat.category] then return true end
     for _, word in ipairs(channel.seats or {}) do
@@ -118,6 +121,7 @@ local function has_seat(channel, seat)
     return false
 end
 
+--- Returns true if a sales channel includes this standing area, by category or name.
 local function has_area(channel, area)
     if channel.in_category[area.category] then return true end
     for _, word in ipairs(channel.seats or {}) do

@@ -16,6 +16,7 @@ local function pick_seat(crowd, event)
     return seat
 end
 
+--- Returns up to `count` consecutive seats of a row that include `seat`.
 local function neighbours(seat, count)
     local out, at = {}, seat
     while at and #out < count do
@@ -33,6 +34,7 @@ end
 -- Returns the command argument for a seat or area. It has the prefix "EVENT:" if there are several events.
 local function place_argument(crowd, event, label) return #crowd.events > 1 and event .. ":" .. label or label end
 
+--- Adds a random ticket type to a seat argument half of the time, if the test has ticket types.
 local function with_type(crowd, word)
     if crowd.types and crowd.random:chance(50) then return word .. "=" .. crowd.random:pick(crowd.types) end
     return word
@@ -60,6 +62,7 @@ local function add_places(crowd, line, event)
     end
 end
 
+--- Appends a random --code to a command half of the time, if the test has codes. Returns the command.
 local function add_code(crowd, line)
     if not crowd.codes or not crowd.random:chance(50) then return line end
     line[#line + 1] = "--code"
@@ -113,6 +116,7 @@ end
 
 -- ---- Taking -----------------------------------------------------------------------------
 
+--- Returns an action that generates the command `verb` (hold or book) for random places, sometimes at two events.
 local function take(verb)
     return function(crowd)
         local event = crowd.random:pick(crowd.events)
@@ -134,6 +138,7 @@ local function add_category(crowd, line, event)
     end
 end
 
+--- Generates a `best` command with a random event, customer and party size.
 local function best(crowd)
     local random = crowd.random
     local event = random:pick(crowd.events)
@@ -146,6 +151,7 @@ local function best(crowd)
     return add_code(crowd, line)
 end
 
+--- Generates a `wait` command with a random event, customer and party size.
 local function wait(crowd)
     local event = crowd.random:pick(crowd.events)
     local line = { "wait", event.id, crowd:customer(), tostring(crowd.random:int(1, crowd.party)) }
@@ -155,6 +161,7 @@ end
 
 -- ---- Changing ---------------------------------------------------------------------------
 
+--- Returns an action that generates the command `verb` for a random existing order.
 local function on_order(verb)
     return function(crowd)
         local ref = crowd:order()
@@ -178,12 +185,14 @@ local function on_part(verb)
     end
 end
 
+--- Generates a `cancel-seat` command for a random occupied seat.
 local function cancel_seat(crowd)
     local event = crowd.random:pick(crowd.events)
     local seat = pick_occupied_seat(crowd, event)
     return seat and { "cancel-seat", event.id, seat.label, "--customer", seat.customer }
 end
 
+--- Generates a `move` command from a random occupied seat to a random seat of the same event.
 local function move(crowd)
     local event = crowd.random:pick(crowd.events)
     local from = pick_occupied_seat(crowd, event)
@@ -207,6 +216,7 @@ local function move_far(crowd)
     return to and add_code(crowd, { "move", ref, order_place_argument(crowd, place, count, place.type), to })
 end
 
+--- Generates a `move` command that gives a random place of an order a random ticket type.
 local function change_type(crowd)
     if not crowd.types then return nil end
     local ref, place, count = pick_place(crowd)
@@ -214,6 +224,7 @@ local function change_type(crowd)
         order_place_argument(crowd, place, count, crowd.random:pick(crowd.types)) }
 end
 
+--- Generates a `swap` command for two random occupied seats of different orders.
 local function swap(crowd)
     local event = crowd.random:pick(crowd.events)
     local one, two = pick_occupied_seat(crowd, event), pick_occupied_seat(crowd, event)

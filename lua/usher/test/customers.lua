@@ -17,6 +17,7 @@ Customers.__index = Customers
 
 local CLIENT = { name = "test", access = "client" }
 
+--- Returns the sum of the weights in a list of { weight, action } pairs.
 local function total_weight(list)
     local sum = 0
     for _, action in ipairs(list) do sum = sum + action[1] end
@@ -54,6 +55,7 @@ local function pick_user(self)
     return { name = "test", access = "client", roles = { self.random:pick(self.roles) } }
 end
 
+--- Runs an action that is chosen at random by weight, and returns the command that it generates.
 local function pick_action(self)
     local at = self.random:int(1, WEIGHT)
     for _, action in ipairs(actions.list) do
@@ -86,6 +88,7 @@ local function has_ended(self, id)
     return not order or (order.status ~= "held" and order.status ~= "booked")
 end
 
+--- Stops generating commands for the order with the reference `ref` if that order has ended.
 local function forget_if_ended(self, ref)
     for i, one in ipairs(self.orders) do
         if one.ref == ref and has_ended(self, one.id) then

@@ -61,6 +61,7 @@ end
 
 local ADMIN = { name = "test", access = "admin" }
 
+--- Runs a command that builds the fixture, as an admin in the policy VM `vm`, and fails the test if it is rejected.
 local function run_setup(self, vm, ...)
     local ok, code, message = self.store:run(vm, { ... }, self.now, ADMIN)
     if not ok then
@@ -68,6 +69,7 @@ local function run_setup(self, vm, ...)
     end
 end
 
+--- Returns a table's keys in sorted order.
 local function sorted(t)
     local keys = {}
     for key in pairs(t) do keys[#keys + 1] = key end
@@ -75,6 +77,7 @@ local function sorted(t)
     return keys
 end
 
+--- Adds the fixture's charts. Returns the seats that options.rows marks as booked and as blocked.
 local function add_charts(self, options)
     local text, taken, blocked = plan.chart(options.rows, options.areas, json)
     if options.rows or options.areas then run_setup(self, self.vm, "add-chart", "house", text) end
@@ -87,6 +90,7 @@ local function add_charts(self, options)
     return taken, blocked
 end
 
+--- Adds one event to the fixture, and returns the ID of its chart.
 local function add_event(self, id, event, options)
     local chart = event.chart or (options.rows or options.areas) and "house" or sorted(options.charts)[1]
     local line = { "add-event", id, chart }
@@ -104,6 +108,7 @@ local function add_event(self, id, event, options)
     return chart
 end
 
+--- Adds the fixture's events with their booked and blocked seats, and then its initial orders.
 local function add_events(self, options, taken, blocked)
     local list = {}
     for key, value in pairs(options.events or { "1" }) do
@@ -184,6 +189,7 @@ function M.fill(self)
     return self
 end
 
+--- Returns a time, given as text or as a number, in milliseconds since 1970.
 local function parse_time(value)
     if type(value) == "number" then return value end
     local time = core.tzdata.parse(value)
@@ -272,6 +278,7 @@ function M.made_by(verb, one, two)
     return id ~= "" and id or nil
 end
 
+--- Returns a rejection as a table. `fields` holds its extra JSON members, without braces.
 local function decode_rejection(code, message, hint, fields)
     local out = fields ~= "" and json.decode("{" .. fields .. "}") or {}
     out.code, out.message, out.hint = code, message, hint ~= "" and hint or nil
@@ -334,6 +341,7 @@ local function requested_labels(self, line)
     return asked, event
 end
 
+--- Formats the outcome of each rule for a failure message, or returns "" if there are none.
 local function rules_text(rule_results)
     local lines = {}
     for _, one in ipairs(rule_results or {}) do
@@ -361,6 +369,7 @@ end
 
 local show
 
+--- Returns a list of seat labels, from a space-separated string or a list of places.
 local function labels_of(seats)
     if type(seats) == "string" then return words.split(seats) end
     local out = {}
@@ -377,6 +386,7 @@ local function same_labels(want, got)
     return table.concat(a, " ") == table.concat(b, " ")
 end
 
+--- Returns true if `got` has every value in `want`, recursively. It may have more.
 local function matches(want, got)
     if type(want) ~= "table" or type(got) ~= "table" then return want == got end
     for key, value in pairs(want) do
@@ -411,6 +421,7 @@ local function first_mismatch(want, got)
     end
 end
 
+--- Returns an expected rejection as a table. A string is short for { rule = NAME }.
 local function options_of(want)
     if type(want) == "string" then return { rule = want } end
     return want or {}
@@ -517,6 +528,7 @@ end
 -- ---- Inspecting the state ---------------------------------------------------------------------
 
 local Seat = {}
+--- Reads a seat's `status`, `order` and `customer` from the store, so that they are always current.
 function Seat.__index(seat, key)
     if key == "status" then return seat.house.store:status(seat.event.number, seat.number) end
     if key == "order" then return (seat.house.store:owner(seat.event.number, seat.number)) end
@@ -565,6 +577,7 @@ function House:event(id)
     return event
 end
 
+--- Returns the fixture's event with this ID, or fails the test.
 local function event_of(self, id)
     local event = self:event(id)
     if not event then words.fail(("there is no event '%s'"):format(tostring(id))) end

@@ -10,6 +10,7 @@ local ROUNDS_MAX = 100
 ---@class House
 local House = {}
 
+--- Runs a command in the fixture as an admin and returns its response. A rejection raises an error.
 local function run(self, line)
     local response, rejection = self:run(line, ADMIN)
     if not response then error(("%s: %s %s"):format(line[1], rejection.code, rejection.message), 0) end

@@ -67,6 +67,7 @@ function M.chart(rows, areas, json)
     return json.encode(chart), taken, blocked
 end
 
+--- Converts a test's standing areas, given as a list or by name, to the list that `add-chart` takes.
 function M.areas(areas, json)
     local out, names = json.list {}, {}
     for key, value in pairs(areas or {}) do

@@ -134,6 +134,8 @@ local function replace_best(house, steps, holds, breaks)
     return steps
 end
 
+--- Reduces a failing list of steps to a shorter one that still violates the property `holds`. `budget` limits the
+--- replays.
 local function shrink(house, steps, holds, budget)
     local function breaks(candidate)
         if budget == 0 then return false end
@@ -154,6 +156,7 @@ end
 
 local function name_of(index) return index <= 26 and string.char(96 + index) or "o" .. index end
 
+--- Formats a user's access level and roles as the "as ..." suffix of a script line.
 local function user_text(user)
     return ("    as %s %s"):format(user.access, table.concat(user.roles or {}, " ")):gsub("%s+$", "")
 end
@@ -183,6 +186,8 @@ local function script_of(steps)
     return table.concat(lines, "\n")
 end
 
+--- Returns the failure message of a property test, with the shrunk steps and the seat maps. `played` is the original
+--- number of steps.
 local function report(house, what, steps, why, played)
     local text = { ("the property%s does not hold after %d random steps (seed %d); shrunk to %d:"):format(
         what, played, house.options.seed or 1, #steps),
@@ -203,6 +208,7 @@ local function copy_without(options, keys)
     return out
 end
 
+--- Returns true if at most 5% of the fixture's seats are free.
 local function almost_full(house)
     local free, all = 0, 0
     for _, id in ipairs(house.order_of_events) do
@@ -256,6 +262,7 @@ local function type_error(options, names, kind, what)
     end
 end
 
+--- Returns a message if the options of test.property are invalid, and nil otherwise.
 local function options_error(options)
     if type(options) ~= "table" then return "test.property expects a table" end
     if type(options.holds) ~= "function" then
@@ -270,6 +277,7 @@ local function options_error(options)
     end
 end
 
+--- Returns a copy of a property test's options, with the seed and customer count from the command line.
 local function with_overrides(options)
     local out = {}
     for key, value in pairs(options) do out[key] = value end

@@ -5,6 +5,7 @@ Random.__index = Random
 ---@param seed integer
 function Random.new(seed) return setmetatable({ state = seed }, Random) end
 
+--- Returns the next 64 random bits, using the splitmix64 algorithm.
 function Random:bits()
     self.state = self.state + 0x9E3779B97F4A7C15
     local z = self.state

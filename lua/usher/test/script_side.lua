@@ -62,6 +62,7 @@ function Side:run(user, words)
     return text
 end
 
+--- Decodes a JSON response, or passes on nil and the error values.
 local function decoded(text, ...)
     if text == nil then return nil, ... end
     return (json.decode(text))
@@ -208,6 +209,7 @@ function Side:new_owner(user)
     return owner
 end
 
+--- Registers one command definition, or a list of them, by name in owner.commands.
 local function add_commands(owner, commands)
     for _, command in ipairs(commands.name and { commands } or commands) do owner.commands[command.name] = command end
 end
