@@ -2,6 +2,7 @@
 --- fees.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local process = require "spec.support.process"
 
 local M = {}
 
@@ -43,22 +44,33 @@ function M.hall()
 end
 
 --- Starts a cluster of `n` nodes that serves the pages from src/page. `shop`, `web` and `profile` are Lua source for
---- extra keys in those tables. `new` replaces cluster.new.
----@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function? }?
+--- extra keys in those tables. `new` replaces cluster.new. `own_url` sets `web.url` to the first node.
+---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function?,
+--- own_url: boolean? }?
 function M.open(options)
     options = options or {}
     local n = options.n or 3
     local port, dir = cluster.free_port(n), cluster.directory()
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
     local new = options.new or cluster.new
+    local web = (options.own_url and ('url = "http://localhost:%d", '):format(port) or "") .. (options.web or "")
     local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d", files = "src/page",
         shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
             languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
-        options.web or "", dir .. "/policy.lua", options.profile or "") }
+        web, dir .. "/policy.lua", options.profile or "") }
     for i = 1, n do c:start(i) end
     c:ready()
     c.web = port
     return c
+end
+
+--- Installs a shipped plugin. The other arguments are for `usher plugin install`.
+function M.install(c, name, ...)
+    local arguments = { "plugin", "install", "usher:" .. name, "--yes", ... }
+    process.wait_for(name .. " is installed", 20, function() -- A new cluster takes a moment to accept plugins.
+        local status, out, err = c:run(table.unpack(arguments))
+        return status == 0, out .. err
+    end)
 end
 
 --- Adds an event on the given chart. `more` holds extra attributes.

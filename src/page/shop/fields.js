@@ -48,9 +48,9 @@ export function emailField(address) {
 }
 
 /** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
- * @param {string} consentText */
-export function contactFields(consentText) {
-    const saved = JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}");
+ * @param {string} consentText @param {{ name?: string, email?: string }} [known] What to fill in if they have typed nothing. */
+export function contactFields(consentText, known) {
+    const saved = JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "null") ?? known ?? {};
     const name = contactField("name", { autocomplete: "name", maxlength: 200, value: saved.name ?? "" });
     const email = contactField("email", { type: "email", autocomplete: "email", maxlength: 254, value: saved.email ?? "" });
     const consent = contactField("consent", { type: "checkbox" });

@@ -69,3 +69,11 @@ export function createForm(definition, { venue, currency, done }) {
     h("button", { class: "primary" }, localized(definition.button ?? translate("form-send"))));
     return form;
 }
+
+/** Creates the cards with an order's forms. Several forms would crowd the page, so each is then collapsed to its title.
+ * @param {Form[]} definitions @param {Options} options @returns {HTMLElement[]} */
+export function createFormCards(definitions, options) {
+    if (definitions.length < 2) return definitions.map((one) => h("div", { class: "card no-print" }, createForm(one, options)));
+    return [h("div", { class: "card form-list no-print" }, definitions.map((one) => h("details", { name: "guest-form" },
+        h("summary", null, h("bdi", null, localized(one.title))), createForm(one, options))))];
+}

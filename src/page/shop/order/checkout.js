@@ -65,7 +65,8 @@ class Checkout {
         this.items = items;
         this.reload = reload;
         this.booked = booked;
-        this.contact = contactFields(translate("consent", { theatre: settings.name || translate("the-theatre") }));
+        this.contact = contactFields(translate("consent", { theatre: settings.name || translate("the-theatre") }),
+            items[0].order.contact);
         this.methods = !settings.checkout && paymentMethods().length > 0 ? createMethodChoice(true) : null;
         this.methods?.element.addEventListener("change", () => this.#showPrice());
         this.countdown = createCountdown({ extend: () => this.#extend(), ended: () => { reload(); } });

@@ -6,7 +6,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
 import { sendsMail } from "../features.js";
-import { createForm, fetchForms } from "../forms.js";
+import { createFormCards, fetchForms } from "../forms.js";
 import { rememberOrder, adoptGuestKey } from "./own_link.js";
 import { timeOf, titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
@@ -132,8 +132,7 @@ class OrderPage {
             showNote(text);
         };
         const definitions = order.mine ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
-        return definitions.map((one) => h("div", { class: "card no-print" },
-            createForm(one, { venue: this.settings.name, currency: order.currency, done })));
+        return createFormCards(definitions, { venue: this.settings.name, currency: order.currency, done });
     }
 }
 

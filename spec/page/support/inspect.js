@@ -1,0 +1,21 @@
+/* Checks the current view of a page in light mode on a desktop and in dark mode on a phone. */
+"use strict";
+const assert = require("node:assert");
+const { source } = require("axe-core");
+
+const LOOKS = { light: { width: 1280, height: 800 }, dark: { width: 390, height: 844 } };
+
+/** Fails if axe-core finds a violation or the page scrolls sideways. It saves pictures in $USHER_SCREENSHOTS, if set.
+ * @param {import("playwright-core").Page} page @param {string} view The view's name. */
+exports.inspect = async (page, view) => {
+    await page.evaluate(source);
+    for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
+        await page.emulateMedia({ colorScheme });
+        await page.setViewportSize(LOOKS[colorScheme]);
+        const folder = process.env.USHER_SCREENSHOTS;
+        if (folder) await page.screenshot({ path: `${folder}/${view}-${colorScheme}.png`, fullPage: true });
+        const { violations } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
+        assert.deepEqual(violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`), [], view);
+        assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${view} is too wide`);
+    }
+};
