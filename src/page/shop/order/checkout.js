@@ -95,7 +95,7 @@ class Checkout {
             this.#typingTimer = window.setTimeout(() => this.#saveAnswers(), TYPING_PAUSE_MS);
         });
         return this.items.length === 1 ? questions.element
-            : h("fieldset", { class: "stack ticket-questions" }, h("legend", null, titleOf(event)), questions.element);
+            : h("fieldset", { class: "event-questions" }, h("legend", null, titleOf(event)), questions.element);
     }
 
     /** Returns an item's seats and receipt. Codes apply to the page's own order. @param {BasketItem} item */

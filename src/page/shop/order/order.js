@@ -24,6 +24,9 @@ import { linkBox, redirectToDoor, seatsOf, showTicket } from "./ticket.js";
 /** @param {string} id @returns {Promise<Order>} */
 const fetchOrder = (id) => request("GET", `/shop/orders/${encodeURIComponent(id)}`);
 
+/** Returns whether an attempt's money goes back to the buyer. @param {Pick<Attempt, "status">|null} attempt */
+const isReturned = (attempt) => attempt?.status === "returned" || attempt?.status === "unmatched";
+
 const focusHeading = () => /** @type {HTMLElement|null} */ (document.querySelector("main h1"))?.focus();
 
 /** Shows a message at the top of the current view. @param {string} text */
@@ -46,6 +49,8 @@ async function orderList(ids) {
 class OrderPage {
     /** Whether an embedded shop opened this page only to lead the buyer on to the payment page. */
     isOnWayToPay = false;
+    /** Whether the attempt that the buyer followed is being returned. It need not be the order's latest one. */
+    #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
     constructor(main, settings, id) {
@@ -73,7 +78,7 @@ class OrderPage {
             await showCheckout(this.main, this.settings, order, event,
                 { forms: await this.#forms(order), reload: this.#reload, booked: (ids) => this.#showBooked(ids), message });
         } else this.#showEnded(order, event);
-        if (latest?.status === "returned" || latest?.status === "unmatched") showNote(translate("payment-returned"));
+        if (this.#sawReturn || isReturned(latest)) showNote(translate("payment-returned"));
         else if (message && !isCheckout) showNote(message);
     };
 
@@ -87,6 +92,7 @@ class OrderPage {
      * @returns {Promise<void>} */
     showOutcome = async (attempt, abandoned) => {
         if (attempt.status === "paid") return this.#showBooked(attempt.orders);
+        this.#sawReturn = isReturned(attempt);
         const hasFailed = attempt.status === "failed" || attempt.status === "expired";
         await this.#reload(hasFailed && !abandoned ? translate("payment-failed") : "");
         if (hasFailed && !abandoned) this.main.querySelector(".note.bad:not([hidden])")?.scrollIntoView({ block: "center" });

@@ -190,7 +190,7 @@ export default {
     "pending-no-mail": "Ihre Plätze bleiben reserviert. Sobald die Zahlung eingeht, erscheinen Ihre Karten hier. Speichern Sie deshalb den Link unten.",
     "pending-continue": "Weiter zur Zahlung",
     "pending-cancel": "Zahlung abbrechen",
-    "pending-cancel-text": "Um Plätze oder Zahlungsart zu ändern, brechen Sie zuerst diese Zahlung ab.",
+    "pending-cancel-text": "Um Plätze oder Zahlungsart zu ändern, brechen Sie zuerst diese Zahlung ab. Brechen Sie sie nicht ab, wenn Sie schon bezahlt haben.",
     "pending-seats": "Wir warten auf Ihre Zahlung für {seats}.",
     "pending-show": "Zahlung anzeigen",
     "transfer-text": "Bitte überweisen Sie den genauen Betrag mit diesem Verwendungszweck. Er muss bis {date} bei uns eingehen.",

@@ -188,7 +188,7 @@ export default {
     "pending-no-mail": "Your seats stay reserved. Your tickets will appear here when the payment arrives, so save the link below.",
     "pending-continue": "Continue to payment",
     "pending-cancel": "Cancel payment",
-    "pending-cancel-text": "To change your seats or pay in another way, cancel this payment first.",
+    "pending-cancel-text": "To change your seats or pay in another way, cancel this payment first. Do not cancel it if you have already paid.",
     "pending-seats": "We are waiting for your payment for {seats}.",
     "pending-show": "Show the payment",
     "transfer-text": "Please transfer the exact amount with the reference below. It must reach us by {date}.",

@@ -190,7 +190,7 @@ export default {
     "pending-no-mail": "Sus asientos siguen reservados. Las entradas aparecerán aquí cuando llegue el pago, así que guarde el enlace de abajo.",
     "pending-continue": "Continuar con el pago",
     "pending-cancel": "Cancelar el pago",
-    "pending-cancel-text": "Para cambiar de asientos o de forma de pago, cancele primero este pago.",
+    "pending-cancel-text": "Para cambiar de asientos o de forma de pago, cancele primero este pago. No lo cancele si ya ha pagado.",
     "pending-seats": "Estamos esperando su pago de {seats}.",
     "pending-show": "Ver el pago",
     "transfer-text": "Transfiera el importe exacto con la referencia indicada. Debe llegarnos antes del {date}.",

@@ -190,7 +190,7 @@ export default {
     "pending-no-mail": "Vos places restent réservées. Vos billets apparaîtront ici dès réception du paiement : conservez le lien ci-dessous.",
     "pending-continue": "Reprendre le paiement",
     "pending-cancel": "Annuler le paiement",
-    "pending-cancel-text": "Pour changer de places ou de moyen de paiement, annulez d’abord ce paiement.",
+    "pending-cancel-text": "Pour changer de places ou de moyen de paiement, annulez d’abord ce paiement. Ne l’annulez pas si vous avez déjà payé.",
     "pending-seats": "Nous attendons votre paiement pour {seats}.",
     "pending-show": "Voir le paiement",
     "transfer-text": "Veuillez virer le montant exact avec la référence ci-dessous. Il doit nous parvenir avant le {date}.",
