@@ -8,15 +8,18 @@ local json = require "cjson"
 --- not listed, so every new command must be added here.
 local LEVEL = {
     public = [[events event seats prices help commands whoami exit history complete complete-argument watch
-        get-showtimes get-state]],
+        get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
-        my-orders explain wait unwait reserve-seat]],
+        my-orders explain wait unwait reserve-seat guest-forms set-answers tickets reissue enqueue pay refund ledger
+        start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
-        admit admissions webhooks ps kill log monitor
+        admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
+        takings sales codes set-code remove-code ticket scan jobs
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
-        deploy-policy rollback-policy]],
+        deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
+        finish-jobs]],
 }
 local ORDER = { public = 0, client = 1, operator = 2, admin = 3 }
 local USERS = { { nil, nil, "public" }, { "app", "app secret", "client" }, { "desk", "desk-secret", "operator" },

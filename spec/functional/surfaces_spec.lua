@@ -39,6 +39,12 @@ local SUCCEEDING = {
     { "cancel", "{3}" }, { "release", "{4}" }, { "wait", "full", "tom", "2" },
     { "add-showtime", "show#", '[{"row":"A","seats":2}]' }, { "remove-showtime", "show#" },
     { "get-state", "1" }, { "get-showtimes" }, { "reserve-seat", "1", "eve", "A30" }, { "get-logs", "3" },
+    { "questions", "1" }, { "guest-forms", "1" }, { "shop-features" }, { "tickets", "{5}" }, { "reissue", "{7}" },
+    { "pay", "{8}", "100", "--method", "cash" }, { "refund", "{8}", "40" }, { "ledger", "{8}" },
+    { "start-payment", "{8}", "--provider", "bank" }, { "set-payment", "{9}", "--reference", "r1" },
+    { "payment", "{9}" }, { "payments", "{8}" }, { "expire-payment", "{9}" }, { "settle", "{9}", "5", "EUR" },
+    { "search", "olga" }, { "lookup-orders", "{5}" }, { "takings" }, { "sales" }, { "cancel-event", "2" },
+    { "plugins" },
 }
 
 --- Commands whose responses vary over time, that change the cluster, or that exist only in the console. Their errors
@@ -46,6 +52,11 @@ local SUCCEEDING = {
 local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     policy deploy-policy rollback-policy rehearse-policy]]
+
+--- Commands that need a plugin, a policy with codes or questions, or a ticket's code. command_reference_spec.lua
+--- prepares those and runs the commands over RESP and HTTP.
+local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-set plugin-keys enqueue jobs finish-jobs
+    reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.
 local SAME_SHAPE = {
@@ -87,6 +98,9 @@ describe("every interface", function()
             ["{5}"] = order("book", "1", "olga", "A26", "A27"), ["{6}"] = order("hold", "1", "rob", "A14"),
             ["{7}"] = order("hold", "1", "rob", "A15"),
         }
+        c:must(1, "add-event", "priced", '[{"row":"A","seats":2}]', "--currency", "EUR")
+        c.orders["{8}"] = order("book", "priced", "pia", "A1", "--set-price", "900", "--unpaid")
+        c.orders["{9}"] = c:must(1, "start-payment", c.orders["{8}"], "--provider", "card").payment
         cluster.write(c.dir .. "/call.lua", "return usher.call(table.unpack(arg))")
         for _, definition in ipairs(c:must(1, "commands")) do
             definitions[definition.name] = definition
@@ -205,7 +219,7 @@ describe("every interface", function()
         end
         writes["reserve-seat"] = true
         local covered = {}
-        for name in NOT_COMPARED:gmatch("%S+") do covered[name] = true end
+        for name in (NOT_COMPARED .. " " .. NEED_MORE_STATE):gmatch("%S+") do covered[name] = true end
         for _, words in ipairs(SUCCEEDING) do covered[words[1]] = true end
         for name in pairs(writes) do assert.is_true(covered[name], name .. " is in no table of this spec") end
         for n, words in ipairs(SUCCEEDING) do
