@@ -12,6 +12,7 @@ static int ends[2] = { -1, -1 };
 static struct sigaction old_int, old_stop, old_quit;
 static bool guarded;
 
+/* Handles SIGINT by counting it and waking poll() through the pipe. */
 static void on_interrupt(int number)
 {
     int saved = errno;

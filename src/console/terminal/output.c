@@ -29,6 +29,7 @@ void output_open(void)
 
 void output_optional(void) { optional = true; }
 
+/* Ends the process after writing to standard output has failed with the errno value `why`. */
 static void exit_on_write_error(int why)
 {
     struct error e;

@@ -9,6 +9,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+/* Returns the terminal's height, or 24 if it is unknown. */
 static int screen_lines(FILE *out)
 {
     struct winsize size;

@@ -225,6 +225,8 @@ static bool cluster_has_plan(struct client *client)
     return found;
 }
 
+/* Implements `usher plan import`, which reads a plan locally and sends the encoded chart to the
+ * cluster. */
 static int import_plan(struct draft *d, struct client *client, const struct plan_request *r,
                        const char *format, struct error *e)
 {

@@ -105,6 +105,8 @@ static const char *push_name(lua_State *L, const char *module)
     return name;
 }
 
+/* Returns the built-in module that argument 1 names, or else the result of the standard
+ * `require`. */
 static int require_built_in(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);

@@ -39,6 +39,7 @@ bool history_path(char *path, size_t cap)
     return n > 0 && (size_t)n < cap;
 }
 
+/* Decodes a line of the history file in place, restoring newlines and backslashes. */
 static void unescape_line(char *line)
 {
     char *to = line;
@@ -53,6 +54,7 @@ static void unescape_line(char *line)
     *to = 0;
 }
 
+/* Appends a statement as one line of the history file, escaping newlines and backslashes. */
 static void put_escaped(struct span s, struct buf *out)
 {
     for (size_t i = 0; i < s.len; i++) {
@@ -65,6 +67,7 @@ static void put_escaped(struct span s, struct buf *out)
     buf_put_u8(out, '\n');
 }
 
+/* Opens or creates a file for writing, so that only its owner can access it. */
 static int open_private(const char *path, int flags)
 {
     int fd = open(path, flags | O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);

@@ -62,6 +62,7 @@ bool terminal_node_stopping(const struct terminal *t)
     return t->c->o->stop != NULL && *t->c->o->stop != 0;
 }
 
+/* Returns true if terminal input arrives within `ms` milliseconds. */
 static bool has_input(int ms)
 {
     struct pollfd p = { STDIN_FILENO, POLLIN, 0 };
@@ -120,6 +121,7 @@ static int read_byte(struct terminal *t, char *byte)
     }
 }
 
+/* Returns true if an escape sequence has a key binding. */
 static bool is_bound(const char *sequence)
 {
     for (size_t i = 0; i < KEY_COUNT; i++) {
@@ -244,6 +246,8 @@ static void queue_pasted_lines(struct terminal *t, struct span text)
     terminal_erase(t);
 }
 
+/* Handles pasted text. A single line is inserted at the cursor, and several lines are queued to run
+ * one by one. */
 static unsigned char on_paste(EditLine *el, int key)
 {
     struct terminal *t = terminal_of(el);

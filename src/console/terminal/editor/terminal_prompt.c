@@ -189,6 +189,7 @@ void terminal_load_commands(struct terminal *t)
 /* The number of times the process was resumed after being suspended (Ctrl-Z). */
 static volatile sig_atomic_t terminal_continued;
 
+/* Handles SIGCONT by counting it, so that the editor can notice that it was suspended. */
 static void on_continued(int number)
 {
     (void)number;
