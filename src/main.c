@@ -136,6 +136,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
 
 /* ---- Subcommands that work on a stopped node's files ---- */
 
+/* Runs `usher recover` with the parsed options, and returns the exit status. */
 static int recover_program(struct program_options *o)
 {
     for (int i = 0; i < o->argc; i++) {
@@ -157,6 +158,7 @@ static int recover_program(struct program_options *o)
     return status;
 }
 
+/* Parses the options of `usher restore` or `usher recover`, whichever `word` names, and runs it. */
 static int offline_program(struct program_options *o, const char *word, int argc, char **argv)
 {
     const struct option_def defs[] = {
@@ -194,6 +196,7 @@ static void request_completions(const char *line, struct buf *json)
     client_addresses_free(addresses);
 }
 
+/* Prints the shell completions for a command line, and returns the exit status. */
 static int complete_program(const char *line)
 {
     struct buf json = BUF_INIT;
@@ -204,6 +207,7 @@ static int complete_program(const char *line)
     return code == 0 ? EXIT_DONE : program_fail(&e);
 }
 
+/* Prints the manual page, and returns the exit status. */
 static int manual_program(void)
 {
     struct error e;
@@ -299,6 +303,7 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
 }
 
+/* Runs the subcommand that the command line names, and returns the exit status. */
 static int choose_program(int argc, char **argv)
 {
     if (argc < 2) {
