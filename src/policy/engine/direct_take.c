@@ -114,6 +114,8 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     }
 }
 
+/* Fills `d` from the current call, and returns true, if it is a simple built-in `hold` or `book`
+ * that can skip its Lua code. */
 static bool read_call(lua_State *L, struct direct_call *d)
 {
     struct policy *p = vm_of(L);

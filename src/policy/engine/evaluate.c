@@ -63,6 +63,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
+/* Runs the current call's command: its `run` function, or `again` for a repeated request, and
+ * writes the response. */
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);

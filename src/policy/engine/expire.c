@@ -5,6 +5,7 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/order_money.h"
 
+/* Returns the ID of the order that is being expired. */
 static struct span expiring_id(struct policy *p)
 {
     return span_make(engine_of(p)->expiring, engine_of(p)->expiring_len);
@@ -24,6 +25,7 @@ static int run_expire_hook(lua_State *L)
 
 static int expire_entry(lua_State *L) { return engine_catch_errors(L, run_expire_hook); }
 
+/* Releases the codes that the expired order was using. */
 static int free_codes(lua_State *L)
 {
     object_push_order(L, expiring_id(vm_of(L)));
@@ -33,6 +35,7 @@ static int free_codes(lua_State *L)
 
 static int free_codes_entry(lua_State *L) { return engine_catch_errors(L, free_codes); }
 
+/* Returns true if any ruleset or plugin has an `expire` hook. */
 static bool has_expire_hook(const struct policy *p)
 {
     for (size_t i = 0; i < p->active.sets_count; i++) {
@@ -43,6 +46,7 @@ static bool has_expire_hook(const struct policy *p)
     return p->plugins.hooks_count[HOOK_EXPIRE] > 0;
 }
 
+/* Records a refund of what was paid for the expired order. */
 static int refund_expired_order(lua_State *L)
 {
     money_refund_surplus(L, expiring_id(vm_of(L)), false);
@@ -51,6 +55,7 @@ static int refund_expired_order(lua_State *L)
 
 static int refund_entry(lua_State *L) { return engine_catch_errors(L, refund_expired_order); }
 
+/* Returns true if the order that is being expired has ended, and money had been paid for it. */
 static bool is_partly_paid(struct policy *p)
 {
     const struct order *o = store_order(p->store, expiring_id(p));

@@ -25,6 +25,8 @@ struct loading {
     struct error error; /* The code is 0 unless the load failed. */
 };
 
+/* Loads the new policy's bundle, and collects the command definitions of the built-ins, the policy
+ * and the plugins. */
 static int read_bundle(lua_State *L)
 {
     const struct policy_engine *engine = engine_of(vm_of(L));
@@ -84,6 +86,7 @@ static int record_load_status(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
+/* Runs read_bundle() in a protected call, and records the outcome. */
 static int load_entry(lua_State *L)
 {
     lua_pushcfunction(L, add_source_location);
@@ -91,6 +94,7 @@ static int load_entry(lua_State *L)
     return record_load_status(L, lua_pcallk(L, 0, 0, 1, 0, record_load_status), 0);
 }
 
+/* Frees the command definitions from position `first` on, and empties the list. */
 static void free_defs_from(struct load_defs *defs, size_t first)
 {
     for (size_t i = first; i < defs->count; i++) {
@@ -126,6 +130,7 @@ static int read_active_defs(lua_State *L)
     return 0;
 }
 
+/* Registers the commands of the active policy again, ignoring errors. */
 static void register_active_defs(struct policy *p, struct load_defs *defs)
 {
     struct error ignored;
@@ -285,6 +290,7 @@ static int next_random(lua_State *L, uint64_t *out)
     return 0;
 }
 
+/* Sets up a new policy VM: its object classes, `tx`, `json`, modules and built-in commands. */
 static int open_vm(lua_State *L)
 {
     object_classes_open(L);
@@ -306,6 +312,7 @@ static int open_vm(lua_State *L)
     return 0;
 }
 
+/* Runs open_vm() in a protected call, and records the outcome. */
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);
@@ -330,6 +337,7 @@ static int set_up(struct policy *p, struct error *e)
     return policy_load(p, 0, span_make(NULL, 0), e);
 }
 
+/* Creates a policy's sandbox according to the options, and sets up its VM. */
 static int open_policy(struct policy *p, const struct policy_options *o, struct error *e)
 {
     size_t memory_max = o->memory_max != 0 ? o->memory_max : POLICY_MEMORY_BYTES;

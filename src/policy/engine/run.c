@@ -27,6 +27,7 @@ static int make_coroutine(lua_State *L)
     return 0;
 }
 
+/* Discards the coroutine in which calls run, and creates a new one. */
 static int replace_coroutine(struct policy_engine *engine, struct error *e)
 {
     lua_State *L = engine->vm.sb.L;
@@ -49,6 +50,8 @@ static uint64_t cpu_ms_max(struct policy *p)
                                                     : engine_of(p)->operator_ms_max;
 }
 
+/* Reports that a call exceeded its CPU or instruction budget, with the location and the most
+ * expensive rule. */
 static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
 {
     const struct sandbox *sb = &p->sb;

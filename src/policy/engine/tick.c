@@ -19,6 +19,7 @@ static bool has_tick_hook(const struct policy *p)
     return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
 }
 
+/* Calls the `tick` hook whose turn it is, of the policy or of a plugin. */
 static int run_tick_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -75,6 +76,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
 
+/* Saves the first key that a scan visits as the tick's position, and stops the scan. */
 static bool save_cursor(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -142,6 +144,7 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     return false;
 }
 
+/* Sets the bool that `arg` points to, and stops the key scan. */
 static bool set_found(void *arg, const struct kv *kv)
 {
     (void)kv;

@@ -26,6 +26,7 @@
 /* The key "wait::EVENT" stores the position of a round that spans several transactions. */
 #define ROUND_PREFIX "wait::"
 
+/* Sets the bool that `arg` points to, and stops the key scan. */
 static bool set_found(void *arg, const struct kv *kv)
 {
     (void)kv;
@@ -67,6 +68,7 @@ static int serve_entry(lua_State *L)
     return 0;
 }
 
+/* Keeps an error from serving a waiting list, so that the node can log it later. */
 static void save_error(struct policy *p, const struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
@@ -104,6 +106,7 @@ bool policy_waiting_due(const struct store *s)
     return any;
 }
 
+/* Saves the first key that a scan visits as the waiting list to continue, and stops the scan. */
 static bool save_round_key(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -128,11 +131,14 @@ bool waiting_find_round(struct policy *p, const struct store *s)
     return engine->round_len > 0;
 }
 
+/* Returns the key that marks the partly served waiting list that is being continued. */
 static struct span round_key(struct policy *p)
 {
     return span_make(engine_of(p)->round, engine_of(p)->round_len);
 }
 
+/* Returns the event whose partly served waiting list is being continued, or NULL if it was
+ * removed. */
 static const struct event *round_event(struct policy *p)
 {
     const size_t skip = sizeof(ROUND_PREFIX) - 1;
@@ -140,6 +146,7 @@ static const struct event *round_event(struct policy *p)
     return store_event(p->store, span_make(key.data + skip, key.len - skip));
 }
 
+/* Calls the Lua function that continues serving a partly served waiting list. */
 static int continue_round_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);

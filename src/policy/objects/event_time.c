@@ -26,6 +26,8 @@ static void copy_string(const struct json_scan *s, enum json_token token, char *
     }
 }
 
+/* Stores the JSON value of the attribute `start`, which is either text or milliseconds since
+ * 1970. */
 static void read_start(const struct json_scan *s, enum json_token token,
                        struct time_attributes *out)
 {
@@ -36,6 +38,7 @@ static void read_start(const struct json_scan *s, enum json_token token,
     out->start_ms = out->numeric ? (int64_t)ms : 0;
 }
 
+/* Extracts `start` and `zone` from an event's JSON attributes. */
 static void read_attributes(struct span json, struct time_attributes *out)
 {
     struct json_scan s;

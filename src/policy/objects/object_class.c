@@ -55,6 +55,7 @@ static int object_index(lua_State *L)
     return object_no_field(L, o->kind, 2);
 }
 
+/* The __newindex metamethod of objects, which always raises an error. */
 static int object_newindex(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
@@ -74,6 +75,7 @@ static int object_eq(lua_State *L)
     return 1;
 }
 
+/* The __len metamethod of rows, which returns the number of seats. */
 static int object_len(lua_State *L)
 {
     const struct object *o = object_check(L, 1, OBJECT_ROW);
@@ -81,6 +83,8 @@ static int object_len(lua_State *L)
     return 1;
 }
 
+/* The __tostring metamethod of objects, which returns the kind and, if it is available, the ID or
+ * label. */
 static int object_tostring(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);

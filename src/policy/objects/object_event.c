@@ -7,6 +7,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Pushes a table with an event's number of seats in each status. */
 static void push_counts(lua_State *L, const struct event *ev)
 {
     lua_createtable(L, 0, SEAT_STATUS_COUNT);
@@ -128,6 +129,7 @@ bool area_field(lua_State *L, const struct object *o, int field)
 
 /* ---- Event methods --------------------------------------------------------------------------- */
 
+/* Implements event:seat(label), which returns the seat or nil. */
 static int event_seat(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -140,6 +142,7 @@ static int event_seat(lua_State *L)
     return 1;
 }
 
+/* Implements event:area(name), which returns the standing area or nil. */
 static int event_area(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -152,6 +155,7 @@ static int event_area(lua_State *L)
     return 1;
 }
 
+/* Implements event:nearest(label), which returns the most similar label in the chart, or nil. */
 static int event_nearest(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -164,6 +168,7 @@ static int event_nearest(lua_State *L)
     return 1;
 }
 
+/* Implements event:rows(), which returns a list of the chart's rows. */
 static int event_rows(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -177,6 +182,7 @@ static int event_rows(lua_State *L)
     return 1;
 }
 
+/* Implements event:areas(), which returns a list of the chart's standing areas. */
 static int event_areas(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -189,6 +195,7 @@ static int event_areas(lua_State *L)
     return 1;
 }
 
+/* Implements event:categories(), which returns a list of the chart's category names. */
 static int event_categories(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);

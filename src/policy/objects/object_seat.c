@@ -6,6 +6,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Pushes the order that has a seat, or nil. */
 static void push_order_of(lua_State *L, const struct event *ev, uint32_t seat)
 {
     const struct order *order = store_seat_order(vm_store(L), ev, seat);
@@ -16,6 +17,7 @@ static void push_order_of(lua_State *L, const struct event *ev, uint32_t seat)
     }
 }
 
+/* Pushes whether a seat has a chart flag. Always returns true, meaning that a field was pushed. */
 static bool push_flag(lua_State *L, const struct event *ev, uint32_t seat, int flag)
 {
     lua_pushboolean(L, (chart_seat_flags(ev->chart, seat) & flag) != 0);

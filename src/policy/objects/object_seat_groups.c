@@ -33,6 +33,7 @@ struct table_use {
     bool taken; /* At least one seat is not free. */
 };
 
+/* Sorts tables by their number of seats, smallest first, and then in chart order. */
 static int by_size(const void *a, const void *b)
 {
     const struct table_use *x = a, *y = b;

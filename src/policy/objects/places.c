@@ -28,6 +28,7 @@ uint32_t place_category(const struct event *ev, uint32_t number)
 
 /* ---- Looking up labels ---------------------------------------------------------- */
 
+/* Rejects the request because an event has no such seat, suggesting a similar label. */
 static int reject_unknown_label(lua_State *L, const struct event *ev, struct span label)
 {
     struct error e;
@@ -139,6 +140,8 @@ static const struct event *find_place(lua_State *L, struct span label, const str
 
 /* ---- From seat arguments to place objects ---------------------------------------------------- */
 
+/* Appends a place object to the Lua list, and tracks whether the list is still in ascending
+ * order. */
 static void append_place(lua_State *L, struct place_list *list, const struct place *p,
                          struct span type, struct span data)
 {
@@ -152,6 +155,7 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
 }
 
+/* Appends the seats from `first` to the end of the range in `w`, which must be in the same row. */
 static void append_range(lua_State *L, struct place_list *list, const struct event *ev,
                          uint32_t first, const struct seat_word *w)
 {
@@ -172,6 +176,8 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     }
 }
 
+/* Appends the places that one parsed seat argument names. Unless it names an event, they are looked
+ * up in `ev` or the order `o`. */
 static void append_seat_argument(lua_State *L, struct place_list *list, const struct seat_word *w,
                                  const struct event *ev, const struct order *o)
 {
@@ -218,6 +224,7 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
 
 /* ---- From Lua values to places --------------------------------------------------------------- */
 
+/* Initializes `p` with `count` zeroed places in the given arrays, and returns it. */
 static struct places *places_init(struct places *p, uint32_t count, struct place *place,
                                   struct span *type)
 {
@@ -383,6 +390,7 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
     lua_replace(L, index);
 }
 
+/* Returns true if the first `n` elements of the list at `index` are all userdata. */
 static bool contains_only_objects(lua_State *L, int index, lua_Integer n)
 {
     bool objects = true;
@@ -499,6 +507,7 @@ static bool same_place(const struct place *a, const struct place *b)
     return a->event == b->event && a->number == b->number;
 }
 
+/* Returns true if place `i` of `a` and place `k` of `b` have the same ticket type. */
 static bool same_type(const struct places *a, uint32_t i, const struct places *b, uint32_t k)
 {
     return span_eq(a->type[i], b->type[k]);
@@ -521,6 +530,7 @@ static void subtract_matches(struct places *out, uint32_t i, const struct places
     }
 }
 
+/* Removes the places whose count is 0, keeping the order of the others. */
 static void drop_empty(struct places *out)
 {
     uint32_t n = 0;

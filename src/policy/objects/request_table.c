@@ -99,6 +99,7 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
     return same;
 }
 
+/* Rejects the request because it lists the place `o` twice. */
 static void reject_duplicate(lua_State *L, const struct object *o)
 {
     struct error e;

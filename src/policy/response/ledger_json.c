@@ -10,6 +10,7 @@ static void field_unless_empty(struct buf *out, const char *key, struct span tex
     }
 }
 
+/* Appends a ledger entry's sale lines as the JSON member "lines", consuming them from `entry`. */
 static void put_lines(struct buf *out, struct ledger_entry *entry)
 {
     struct ledger_line line;

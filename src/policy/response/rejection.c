@@ -47,6 +47,7 @@ static struct span push_seat(lua_State *L)
     return span_make(NULL, 0);
 }
 
+/* Returns true if position `i` of `s` exists and holds a letter, a digit or '_'. */
 static bool is_word_byte(const struct span *s, size_t i)
 {
     return i < s->len && (isalnum((unsigned char)s->data[i]) || s->data[i] == '_');
@@ -111,6 +112,8 @@ static void put_offers(lua_State *L, struct policy_response *out, struct span hi
     lua_settop(L, top);
 }
 
+/* Copies the rule, policy version and alternative of the rejection table at index 1, and `seat`, to
+ * the response's fields. */
 static void put_fields(lua_State *L, struct policy_response *out, struct span seat)
 {
     struct buf *fields = &out->fields;

@@ -30,12 +30,16 @@
 /* Space for the keys, quotes and numbers of one part. The longest needs about 160 bytes. */
 #define PART_BYTES_MAX           256
 
+/* Makes space for `more` bytes after the write position `to`. Returns the new write position, or
+ * NULL if memory runs out. */
 static uint8_t *grow_buffer(struct buf *b, uint8_t *to, size_t more)
 {
     b->len = (size_t)(to - b->data);
     return buf_reserve(b, more) ? b->data + b->len : NULL;
 }
 
+/* Returns a write position with space for `more` bytes: `to`, or its equivalent after the buffer
+ * has grown. Returns NULL if memory runs out. */
 static inline uint8_t *reserve_space(struct buf *b, uint8_t *to, size_t more)
 {
     return (size_t)(b->data + b->cap - to) >= more ? to : grow_buffer(b, to, more);
@@ -47,6 +51,8 @@ static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
                                     "@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\0]^_"
                                     "`abcdefghijklmnopqrstuvwxyz{|}~";
 
+/* Writes a quoted JSON string at `to`, which must have enough space, and returns the position after
+ * it. */
 static uint8_t *put_escaped(uint8_t *to, struct span s)
 {
     struct buf view = { to, 0, ESCAPED_BYTES_MAX(s.len) + 2, false };
@@ -71,6 +77,8 @@ static inline uint8_t *put_text(uint8_t *to, struct span s)
     return at;
 }
 
+/* Writes a decimal integer at `to`, which must have enough space, and returns the position after
+ * it. */
 static inline uint8_t *put_number(uint8_t *to, int64_t v)
 {
     if (v >= 0 && v < 10) {
@@ -82,6 +90,7 @@ static inline uint8_t *put_number(uint8_t *to, int64_t v)
     return to + view.len;
 }
 
+/* Writes a JSON string at `to`, or null if it is empty, and returns the position after it. */
 static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
 {
     return s.len > 0 ? put_text(to, s) : PUT_LITERAL(to, "null");
@@ -164,6 +173,8 @@ static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const s
     return to;
 }
 
+/* Writes an order's places as comma-separated JSON objects at `to`. Returns the position after
+ * them, or NULL if memory runs out. */
 static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     const struct event *ev = NULL;
@@ -320,6 +331,7 @@ void render_order(struct buf *out, struct store *s, const struct order *o, uint6
     buf_put_u8(out, '}');
 }
 
+/* Appends a JSON string member, whose value is null if `text` is empty. */
 static void field_or_null(struct buf *out, const char *key, struct span text)
 {
     if (text.len > 0) {
@@ -353,6 +365,7 @@ static void put_area_counts(struct buf *out, struct store *s, const struct event
     }
 }
 
+/* Appends an event's start, time zone and UTC offset as JSON members, as far as they are known. */
 static void put_event_time(struct buf *out, const struct event *ev, const char *venue_zone)
 {
     struct event_time time;
@@ -397,6 +410,7 @@ void render_event(struct buf *out, struct store *s, const struct event *ev, cons
 
 /* ---- Objects inside responses ---------------------------------------------------------------- */
 
+/* Returns the ticket type of the place object at `index`, which is empty if it has none. */
 static struct span place_type(lua_State *L, int index)
 {
     struct span type = { NULL, 0 };
@@ -407,6 +421,7 @@ static struct span place_type(lua_State *L, int index)
     return type;
 }
 
+/* Appends one place as a JSON object. */
 static void render_place(struct buf *out, const struct event *ev, uint32_t number, uint32_t count,
                          struct span type)
 {

@@ -54,6 +54,7 @@ static void set_events(lua_State *L, const struct ask *ask)
     lua_setfield(L, -2, "event");
 }
 
+/* Sets the field `name` of the table on top of the stack to a list of places, if there are any. */
 static void set_places(lua_State *L, const struct places *p, const char *name)
 {
     if (p != NULL && p->count > 0) {

@@ -85,6 +85,8 @@ static void call_hook(lua_State *L, int order, int removed, int other)
     rules_call_nested(L, lua_gettop(L) - function, 0, &p->rule_state.hook_depth);
 }
 
+/* Pushes function number `turn`, counted from 1, of those that plugins have registered for a
+ * hook. */
 static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->plugins.hooks[hook]);

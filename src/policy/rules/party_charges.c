@@ -6,6 +6,7 @@
 
 #include "policy/vm/vm_values.h"
 
+/* Returns an integer field of the table on top of the stack. A boolean counts as 0 or 1. */
 static lua_Integer integer_field(lua_State *L, const char *name)
 {
     lua_getfield(L, -1, name);
@@ -66,6 +67,7 @@ void charges_push(lua_State *L, const struct charges *c)
     }
 }
 
+/* Returns the ruleset of the event of place `i`. */
 static const struct ruleset *ruleset_at(lua_State *L, const struct places *seats, uint32_t i)
 {
     return ruleset_of(L, vm_event(L, seats->place[i].event));
@@ -122,6 +124,8 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
     lua_settop(L, top);
 }
 
+/* Appends a ruleset's charges for `event` to `out`, from its fixed list or by calling its
+ * function. */
 static void add_charges(lua_State *L, const struct ask *ask, const struct ruleset *set,
                         uint32_t event, struct charges *out)
 {

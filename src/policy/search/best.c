@@ -36,6 +36,7 @@
 /* The `tries` option also limits the `seat` rules, to this many seats per try. */
 #define BEST_SEATS_PER_TRY 32
 
+/* Adds the event at `index` to the search. All events must have the same chart. */
 static void add_event(struct search *s, int index)
 {
     lua_State *L = s->L;
@@ -52,6 +53,7 @@ static void add_event(struct search *s, int index)
     s->event[s->events++] = ev;
 }
 
+/* Reads the event or the list of events at `index` into the search. */
 static void read_events(struct search *s, int index)
 {
     lua_State *L = s->L;

@@ -128,6 +128,8 @@ static void push_rejection(const struct search *s, struct places *seats)
     lua_settop(L, ask + 1);
 }
 
+/* Returns true if the rules and price functions accept the current candidate block of seats, and
+ * counts the rejection otherwise. */
 static bool evaluate_block(struct search *s)
 {
     lua_State *L = s->L;

@@ -68,6 +68,8 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     }
 }
 
+/* Orders candidate blocks in the heap by their key, then their tie breaker, then their first
+ * seat. */
 static bool comes_before(const void *context, const void *left, const void *right)
 {
     (void)context;
@@ -96,6 +98,7 @@ uint32_t best_heap_pop(struct best_block *heap, size_t *n)
     return seat;
 }
 
+/* Returns the ranking that the string on top of the stack names, or raises an error. */
 static enum best_by read_by(lua_State *L)
 {
     static const char *const names[] = { "front", "back", "focal", "tight", NULL };

@@ -5,6 +5,8 @@
 
 /* ---- Eligible seats -------------------------------------------------------------------------- */
 
+/* Returns true if seat `i` may be part of a block. It records when an accessible seat had to be
+ * skipped. */
 static bool is_usable(struct search *s, uint32_t i)
 {
     if (!(s->seat[i] & SEAT_OK)) {
@@ -79,6 +81,8 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
 
 /* ---- Tiers 1 and 2: one contiguous block ----------------------------------------------------- */
 
+/* Returns true if a seat is marked SEAT_OPEN in the search `arg`, so that it counts as a free
+ * neighbor. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
@@ -129,6 +133,8 @@ static bool next_block(struct search *s, const struct chart_row *row, enum singl
     return least != UINT64_MAX;
 }
 
+/* Tries the block of adjacent seats that starts at seat `first`, and returns the result of
+ * best_try(). */
 static bool try_block_at(struct search *s, uint32_t first)
 {
     for (uint32_t i = 0; i < s->count; i++) {
@@ -165,6 +171,8 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
     return false;
 }
 
+/* Tries the blocks of adjacent seats of one tier, in ranked order, until best_try() returns true.
+ * `singles` selects blocks by the single seats that they leave. */
 static bool try_blocks(struct search *s, enum singles singles)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -223,6 +231,8 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     return seated;
 }
 
+/* Tries to split a party of four or more over consecutive rows. `sections` allows crossing
+ * sections, and `tidy` avoids leaving single seats. */
 static bool try_parts(struct search *s, bool sections, bool tidy)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -246,6 +256,8 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
     return false;
 }
 
+/* Tries to split the party, first within a section and then across sections. `orphans` is 0 to
+ * forbid leaving single seats, and 1 to ignore them. */
 static bool try_all_parts(struct search *s, int orphans)
 {
     for (int sections = 0; sections < 2; sections++) {

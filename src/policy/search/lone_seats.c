@@ -55,6 +55,7 @@ static bool is_listed(const struct places *p, uint32_t event, uint32_t seat)
     return false;
 }
 
+/* Returns true if a seat would be free after the request that `arg` describes. */
 static bool is_open_after(const void *arg, uint32_t seat)
 {
     const struct view *v = arg;
@@ -63,6 +64,8 @@ static bool is_open_after(const void *arg, uint32_t seat)
     return open && !is_listed(v->gains, v->ev->number, seat);
 }
 
+/* Returns true if a seat would be left as a single free seat. With `aisles`, one at the end of a
+ * block does not count. */
 static bool is_isolated(const struct view *v, const struct chart_row *row, uint32_t seat,
                         bool aisles)
 {
@@ -90,6 +93,8 @@ static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gain
     return next && is_isolated(v, &row, seat + 1, aisles) ? (int64_t)seat + 1 : (int64_t)-1;
 }
 
+/* Returns a seat that would be left single next to one of the places in `list`, or -1. `gained` is
+ * true if the request takes those places. */
 static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
                              bool aisles)
 {

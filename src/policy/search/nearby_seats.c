@@ -33,6 +33,7 @@ struct near {
     uint32_t found;
 };
 
+/* Returns true if a seat is free, or is one that the request gives up. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     const struct near *n = arg;
@@ -47,6 +48,8 @@ static bool is_open(const void *arg, uint32_t seat)
     return false;
 }
 
+/* Returns true if a seat is available, has the wanted category, and is an accessible or companion
+ * seat only if that is allowed. */
 static bool is_eligible(const struct near *n, uint32_t seat)
 {
     const struct chart *c = n->ev->chart;
@@ -172,6 +175,8 @@ struct near_areas {
     uint32_t same_count, other_count;
 };
 
+/* Adds a standing area to the results for the same or another category, if it has space for the
+ * party. */
 static void consider_area(struct near_areas *n, uint32_t number)
 {
     struct chart_area area = chart_area(n->ev->chart, number);

@@ -41,6 +41,7 @@ struct store_box {
     lua_Integer expired;
 };
 
+/* Returns the open policy VM at stack position `index`, or raises an error. */
 static struct vm_box *vm_check(lua_State *L, int index)
 {
     struct vm_box *b = luaL_checkudata(L, index, VM_NAME);
@@ -50,6 +51,7 @@ static struct vm_box *vm_check(lua_State *L, int index)
     return b;
 }
 
+/* Returns the open store that is argument 1, or raises an error. */
 static struct store_box *store_check_box(lua_State *L)
 {
     struct store_box *b = luaL_checkudata(L, 1, STORE_NAME);
@@ -71,6 +73,7 @@ static void push_span(lua_State *L, struct span s)
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
+/* Pushes nil, the error's message and its hint, and returns their number. */
 static int push_failure(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -81,6 +84,7 @@ static int push_failure(lua_State *L, const struct error *e)
 
 /* ---- The VM ---------------------------------------------------------------------------- */
 
+/* Creates a policy VM with a fixed random seed, and returns it to Lua. */
 static int core_vm(lua_State *L)
 {
     struct error e;
@@ -106,6 +110,7 @@ static int vm_gc(lua_State *L)
     return 0;
 }
 
+/* Implements vm:load([bundle [, version]]). Returns true, or nil, a message and a hint. */
 static int vm_load(lua_State *L)
 {
     struct vm_box *b = vm_check(L, 1);
@@ -124,6 +129,7 @@ static int vm_load(lua_State *L)
     return 1;
 }
 
+/* Implements vm:seed(n), which reseeds the VM's random numbers and order IDs. */
 static int vm_seed(lua_State *L)
 {
     struct vm_box *b = vm_check(L, 1);
@@ -216,12 +222,14 @@ static struct policy_user *check_user(lua_State *L, int index)
     return &u->user;
 }
 
+/* Starts a simulated log entry at the time `now_ms`, with the next index. */
 static void begin_entry(struct store_box *b, uint64_t now_ms)
 {
     buf_clear(&b->effects);
     store_group_begin(b->store, now_ms, ++b->index);
 }
 
+/* Commits the simulated log entry. */
 static void end_entry(struct store_box *b)
 {
     store_group_seal(b->store);
@@ -307,6 +315,8 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
+/* Pushes true, the JSON and two order IDs for a success. For a rejection, pushes false, the code,
+ * message, hint and fields, and whether the command is unknown. */
 static int push_response(lua_State *L, const struct policy_response *a)
 {
     lua_pushboolean(L, a->code == 0);
@@ -371,6 +381,7 @@ static int store_plugins(lua_State *L)
     return 1;
 }
 
+/* Collects the effects of a housekeeping transaction, and counts the expired holds. */
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
@@ -379,6 +390,8 @@ static bool record_transaction(void *arg, const char *command, struct span effec
     return true;
 }
 
+/* Advances the store to the time in argument 3, expiring holds and running the tick with the VM in
+ * argument 2. Returns the number of expired holds. */
 static int store_expire(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -406,6 +419,8 @@ static int store_expire(lua_State *L)
     return 1;
 }
 
+/* Stores a policy version, given as bundle, version, time, author and SHA-256. Returns true, or
+ * nil, a message and a hint. */
 static int store_record_policy(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -427,6 +442,8 @@ static int store_record_policy(lua_State *L)
     return 1;
 }
 
+/* Returns the notifications that the last simulated log entry emitted, as a list of { name, json
+ * }. */
 static int store_emits(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -450,6 +467,7 @@ static int store_emits(lua_State *L)
     return 1;
 }
 
+/* Returns the JSON text that is stored under the key in argument 2, or nothing. */
 static int store_value(lua_State *L)
 {
     struct span json;
@@ -460,6 +478,7 @@ static int store_value(lua_State *L)
     return 1;
 }
 
+/* Verifies the store's invariants. Returns true, or nil, a message and a hint. */
 static int store_check_all(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -474,6 +493,7 @@ static int store_check_all(lua_State *L)
 
 /* ---- Inspecting the store -------------------------------------------------------------------- */
 
+/* Returns the event whose number is argument 2, or raises an error. */
 static const struct event *check_event(lua_State *L, const struct store_box *b)
 {
     const struct event *ev = store_event_number(b->store, (uint32_t)luaL_checkinteger(L, 2));
@@ -481,6 +501,7 @@ static const struct event *check_event(lua_State *L, const struct store_box *b)
     return ev;
 }
 
+/* Returns the seat number in argument 3, or raises an error if the event has no such seat. */
 static uint32_t check_seat(lua_State *L, const struct event *ev)
 {
     lua_Integer n = luaL_checkinteger(L, 3);
@@ -488,6 +509,8 @@ static uint32_t check_seat(lua_State *L, const struct event *ev)
     return (uint32_t)n;
 }
 
+/* Implements store:status(event, seat), which returns a seat's status. Both arguments are
+ * numbers. */
 static int store_status(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -496,6 +519,7 @@ static int store_status(lua_State *L)
     return 1;
 }
 
+/* Implements store:owner(event, seat), which returns a seat's order ID and customer, or nothing. */
 static int store_owner(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -509,6 +533,8 @@ static int store_owner(lua_State *L)
     return 2;
 }
 
+/* Returns the held and booked counts of the standing area in argument 3, at the event in argument
+ * 2. */
 static int store_area_use(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -533,6 +559,7 @@ static void set_integer(lua_State *L, const char *key, uint64_t value)
     lua_setfield(L, -2, key);
 }
 
+/* Pushes a table with a seat's chart attributes. */
 static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
 {
     static const struct {
@@ -558,6 +585,7 @@ static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
     }
 }
 
+/* Pushes a list of an event's rows. Each is a list of seats, with a name and a section. */
 static void push_rows(lua_State *L, const struct event *ev)
 {
     uint32_t rows = chart_rows(ev->chart);
@@ -659,6 +687,7 @@ static int core_bundle_of(lua_State *L)
     return 1;
 }
 
+/* Returns a duration such as "15m" in milliseconds, or nothing if it is invalid. */
 static int core_duration(lua_State *L)
 {
     uint64_t ms;
@@ -687,6 +716,7 @@ static int core_reveal(lua_State *L)
     return 1;
 }
 
+/* Registers a metatable that has these methods and is its own __index. */
 static void new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);

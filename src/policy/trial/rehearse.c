@@ -84,6 +84,8 @@ static bool is_request(struct rehearsal *h, struct span argv)
     return true;
 }
 
+/* Returns the user that a recorded request is replayed as. A name that the profile does not list
+ * gets the default access level. */
 static struct policy_user find_user(const struct rehearsal *h, struct span name)
 {
     struct policy_user user = { .name = name, .access = h->o->other_access };
@@ -126,6 +128,8 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
     }
 }
 
+/* Evaluates the parsed request with the candidate policy, and reports how the outcome compares with
+ * the recorded one, `was`. */
 static void rehearse_one(struct rehearsal *h, struct span argv, struct span user_name,
                          uint64_t time_ms, uint64_t index, const struct outcome *was)
 {
@@ -149,6 +153,7 @@ static int compare_rejections(const void *a, const void *b)
     return 0;
 }
 
+/* Decodes the recorded rejections, and sorts them by their position in the log. */
 static int read_rejections(struct rehearsal *h, struct error *e)
 {
     struct reader r;
@@ -172,6 +177,7 @@ static int read_rejections(struct rehearsal *h, struct error *e)
     return 0;
 }
 
+/* Lets the caller pause the rehearsal, so that it does not slow the node down. */
 static void throttle(const struct rehearsal *h)
 {
     if (h->o->pace != NULL) {
@@ -179,6 +185,8 @@ static void throttle(const struct rehearsal *h)
     }
 }
 
+/* Returns true if a request is recent enough to be rehearsed, and is not one of the first that are
+ * to be skipped. */
 static bool passes_filter(struct rehearsal *h, uint64_t time_ms)
 {
     if (time_ms < h->o->since_ms) {
@@ -191,6 +199,8 @@ static bool passes_filter(struct rehearsal *h, uint64_t time_ms)
     return true;
 }
 
+/* Rehearses a recorded rejection, provided that the store is in the state that the request
+ * originally saw. */
 static void replay_rejection(struct rehearsal *h, const struct rejection_record *r)
 {
     struct outcome was = { .code = r->code };
@@ -205,6 +215,8 @@ static void replay_rejection(struct rehearsal *h, const struct rejection_record 
     rehearse_one(h, r->argv, r->user, r->time_ms, r->index, &was);
 }
 
+/* Returns true if a rejection happened before transaction number `position` of log entry
+ * `index`. */
 static bool comes_before(const struct rejection_record *r, uint64_t index, uint32_t position)
 {
     return r->index < index || (r->index == index && r->position <= position);
@@ -234,6 +246,7 @@ static void replay_rejections_before_entry(struct rehearsal *h, uint64_t index)
 
 /* ---- Entries ------------------------------------------------------------------------- */
 
+/* Applies a logged transaction's recorded effects to the rehearsal's store. */
 static int apply_transaction(struct rehearsal *h, const struct entry_tx *tx, struct error *e)
 {
     struct reader r;
@@ -255,6 +268,7 @@ static int apply_transaction(struct rehearsal *h, const struct entry_tx *tx, str
     return rc;
 }
 
+/* Rehearses a logged request with the candidate policy, and then applies its recorded effects. */
 static int rehearse_transaction(struct rehearsal *h, const struct entry_tx *tx, uint64_t time_ms,
                                 uint64_t index, struct error *e)
 {
@@ -269,6 +283,8 @@ static int rehearse_transaction(struct rehearsal *h, const struct entry_tx *tx, 
     return apply_transaction(h, tx, e);
 }
 
+/* Rehearses the transactions of one log entry, with the rejections that happened before and between
+ * them. */
 static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes, struct error *e)
 {
     struct reader r;
@@ -330,6 +346,7 @@ static uint64_t count_requests(struct rehearsal *h, struct span entries)
     return n;
 }
 
+/* Rehearses all copied log entries in order, and then the remaining rejections. */
 static int rehearse_entries(struct rehearsal *h, struct span entries, struct error *e)
 {
     struct reader r;
@@ -359,6 +376,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
 
 /* ---- Running a rehearsal --------------------------------------------------------------------- */
 
+/* Creates a policy VM, and loads the installed plugins and the candidate policy into it. */
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
     struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "store/effects/effect.h"
 
+/* Returns the total number of seats and standing places in a list of places. */
 static int64_t seats_of(const struct place *places, uint32_t count)
 {
     int64_t n = 0;
@@ -16,6 +17,8 @@ static int64_t seats_of(const struct place *places, uint32_t count)
     return n;
 }
 
+/* Adds an effect's places and ticket types to the outcome's hash, which does not depend on their
+ * order. */
 static void hash_places(struct outcome *out, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
@@ -74,6 +77,7 @@ static void count_whole_order(struct order_totals *b, struct outcome *out)
     }
 }
 
+/* Updates the outcome's seat and money totals for an effect that sets an order's places. */
 static void count_places(struct outcome_reader *o, const struct effect *f, struct outcome *out)
 {
     int64_t before = totals_of(o, f->id)->price;

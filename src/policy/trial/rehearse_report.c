@@ -9,6 +9,7 @@
 #include "command/command_secret.h"
 #include "store/effects/effect.h"
 
+/* Counts one request in a tally, with its seats and money. */
 static void add_decision(struct tally *t, int64_t seats, int64_t money)
 {
     t->count++;
@@ -16,6 +17,7 @@ static void add_decision(struct tally *t, int64_t seats, int64_t money)
     t->money += money;
 }
 
+/* Counts a newly rejected request under the rule that rejects it, or else under its error code. */
 static void count_rule(struct report *r, const struct outcome *now, const struct outcome *was)
 {
     const char *rule = now->rule[0] != 0 ? now->rule : error_wire(now->code);
@@ -59,11 +61,13 @@ static void put_command(struct span argv, struct buf *out)
     buf_free(&text);
 }
 
+/* Appends a JSON member that is "granted" or the outcome's error code. */
 static void put_verdict(struct buf *out, const char *key, const struct outcome *o)
 {
     json_field_string(out, key, span_of(o->code == 0 ? "granted" : error_wire(o->code)));
 }
 
+/* Adds a request whose outcome changed to the report's examples, unless there are enough. */
 static void put_example(struct report *r, struct span argv, uint64_t index,
                         const struct outcome *was, const struct outcome *now)
 {
@@ -151,6 +155,7 @@ static void put_tally(struct buf *b, const char *key, const struct tally *t)
     buf_put_u8(b, '}');
 }
 
+/* Sorts rules by their number of rejections, highest first. */
 static int compare_tallies(const void *a, const void *b)
 {
     uint64_t x = ((const struct rule_tally *)a)->t.count;

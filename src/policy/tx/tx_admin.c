@@ -84,6 +84,7 @@ static int tx_event_put(lua_State *L)
     return 1;
 }
 
+/* Implements tx:event_set(event, changes), and returns the updated event. */
 static int tx_event_set(lua_State *L)
 {
     object_check_tx(L);
@@ -100,6 +101,7 @@ static int tx_event_set(lua_State *L)
     return 1;
 }
 
+/* Implements tx:event_remove(event). */
 static int tx_event_remove(lua_State *L)
 {
     object_check_tx(L);
@@ -112,6 +114,7 @@ static int tx_event_remove(lua_State *L)
 
 /* ---- Orders and customers ----------------------------------------------------------------- */
 
+/* Implements tx:order_drop(order), which deletes an order and its legacy note. */
 static int tx_order_drop(lua_State *L)
 {
     object_check_tx(L);
@@ -123,6 +126,7 @@ static int tx_order_drop(lua_State *L)
     return 0;
 }
 
+/* Counts an order in the integer that `arg` points to, and continues the listing. */
 static bool count_one(void *arg, const struct order *o)
 {
     (void)o;
@@ -182,6 +186,7 @@ static int tx_forget_kept(lua_State *L)
 
 #define SECRET_BYTES 24 /* 192 bits cannot be guessed, so a fast hash is sufficient. */
 
+/* Implements tx:new_secret(), which returns a random API key and its SHA-256 hash. */
 static int tx_new_secret(lua_State *L)
 {
     unsigned char bytes[SECRET_BYTES];

@@ -44,6 +44,8 @@ static struct chart_box *new_box(lua_State *L)
     return box;
 }
 
+/* Returns the number that the chart builder gave an item, or rejects the request with `e` if it is
+ * negative. */
 static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
 {
     if (number < 0) {
@@ -67,6 +69,7 @@ static struct span text_field(lua_State *L, const char *name)
     return s;
 }
 
+/* Returns a number field of the table on top of the stack, or 0 if it is absent. */
 static float number_field(lua_State *L, const char *name)
 {
     lua_getfield(L, -1, name);
@@ -75,6 +78,7 @@ static float number_field(lua_State *L, const char *name)
     return (float)v;
 }
 
+/* Returns `flag` if the field `name` of the table on top of the stack is true, and 0 otherwise. */
 static uint8_t flag_field(lua_State *L, const char *name, int flag)
 {
     lua_getfield(L, -1, name);
@@ -104,6 +108,8 @@ static uint32_t find_or_add(lua_State *L, struct chart_box *box, int names, stru
     return n;
 }
 
+/* Returns a category's number, adding it to the chart if necessary. An empty name means
+ * "default". */
 static uint32_t find_category(lua_State *L, struct chart_box *box, struct span name)
 {
     struct error e;
@@ -208,6 +214,7 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     lua_pop(L, 1);
 }
 
+/* Adds the standing area that the table on top of the stack describes to the chart. */
 static void add_area(lua_State *L, struct chart_box *box)
 {
     struct error e;

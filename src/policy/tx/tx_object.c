@@ -67,6 +67,7 @@ static void push_policy(lua_State *L)
     lua_setfield(L, -2, "rules");
 }
 
+/* Pushes the value of a field of `tx`. Returns false if there is no such field. */
 static bool push_field(lua_State *L, int field)
 {
     struct policy *p = vm_of(L);

@@ -5,6 +5,7 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
+/* Sets a field of the table on top of the stack, unless `text` is empty. */
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {
@@ -13,6 +14,8 @@ static void set_text(lua_State *L, const char *name, struct span text)
     }
 }
 
+/* Sets a field of the table on top of the stack to true if `on` is true, and leaves it out
+ * otherwise. */
 static void set_flag(lua_State *L, const char *name, bool on)
 {
     if (on) {

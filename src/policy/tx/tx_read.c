@@ -8,6 +8,7 @@
 
 /* ---- Single lookups -------------------------------------------------------------------------- */
 
+/* Implements tx:event(id), which returns the event or nil. */
 static int tx_event(lua_State *L)
 {
     object_check_tx(L);
@@ -20,6 +21,7 @@ static int tx_event(lua_State *L)
     return 1;
 }
 
+/* Implements tx:order(id), which returns the order or nil. */
 static int tx_order(lua_State *L)
 {
     object_check_tx(L);
@@ -32,6 +34,7 @@ static int tx_order(lua_State *L)
     return 1;
 }
 
+/* Implements tx:chart(id), which returns a summary of the chart, or nil. */
 static int tx_chart(lua_State *L)
 {
     object_check_tx(L);
@@ -60,6 +63,8 @@ static int tx_chart(lua_State *L)
     return 1;
 }
 
+/* Implements tx:settings([event]), which returns the event's ruleset, or the policy's own without
+ * an event. */
 static int tx_settings(lua_State *L)
 {
     object_check_tx(L);
@@ -69,6 +74,7 @@ static int tx_settings(lua_State *L)
     return 1;
 }
 
+/* Implements tx:rulesets(), which returns the names of the policy's rulesets as a set. */
 static int tx_rulesets(lua_State *L)
 {
     object_check_tx(L);
@@ -148,6 +154,7 @@ struct collect {
     lua_Integer left;
 };
 
+/* Adds an ID to the page that is being collected. Returns false when the page is full. */
 static bool collect_id(void *arg, struct span id)
 {
     struct collect *c = arg;
@@ -189,6 +196,8 @@ static void push_collected(lua_State *L, const struct collect *c,
     }
 }
 
+/* Returns the order status that the string on top of the stack names, or -2 for "live". Rejects any
+ * other string. */
 static int order_status_arg(lua_State *L)
 {
     struct span name = vm_check_span(L, -1, "status");

@@ -30,6 +30,8 @@ struct printed {
 
 /* ---- Matching old seats to new ones ---------------------------------------------------------- */
 
+/* Returns a hash of what a ticket shows for a seat: its section, its row and the number at the end
+ * of its label. */
 static uint64_t printed_key(const struct chart *c, uint32_t seat)
 {
     struct chart_row row = chart_row(c, chart_seat_row(c, seat));
@@ -91,12 +93,14 @@ static bool has_aliases(const struct chart *c)
     return false;
 }
 
+/* Returns the seat with exactly this alias, or -1. */
 static int64_t find_alias(const struct chart *c, struct span alias)
 {
     int64_t n = chart_find(c, alias);
     return n >= 0 && span_eq(alias_of(c, (uint32_t)n), alias) ? n : -1;
 }
 
+/* Returns the seat with exactly this label, or -1. */
 static int64_t find_label(const struct chart *c, struct span label)
 {
     int64_t n = chart_find(c, label);
@@ -131,6 +135,8 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
 
 /* ---- Reporting the changes ------------------------------------------------------------------- */
 
+/* Returns true if seat `a` of the old chart and seat `b` of the new one have the same row and
+ * section names. */
 static bool same_row(const struct chart *from, uint32_t a, const struct chart *to, uint32_t b)
 {
     struct chart_row x = chart_row(from, chart_seat_row(from, a));

@@ -134,6 +134,7 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 
 /* ---- Rejections ------------------------------------------------------------------------------ */
 
+/* Pushes an error as a table with its code, message and hint. */
 static void push_rejection(lua_State *L, const struct error *e)
 {
     lua_createtable(L, 0, 4);

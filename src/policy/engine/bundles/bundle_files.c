@@ -78,6 +78,7 @@ static int read_bytes(const char *path, struct buf *out, struct error *e)
     return rc;
 }
 
+/* Reads the file at `path`, and adds it to the list under `name`. */
 static int add_file(struct files *f, const char *path, const char *name, struct error *e)
 {
     if (f->count == POLICY_FILES_MAX) {
@@ -102,6 +103,7 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
 
+/* A scandir() filter that skips hidden files and specs. */
 static int is_bundle_entry(const struct dirent *d)
 {
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
@@ -146,6 +148,7 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
     return code;
 }
 
+/* Reads all files of a policy folder, which must contain policy.lua. */
 static int read_folder(struct files *f, struct error *e)
 {
     int code = add_folder(f, "", 0, e);
@@ -206,6 +209,7 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
     return 0;
 }
 
+/* Adds the modules that file `i` names in its `require` calls. */
 static int add_required(struct files *f, size_t i, struct error *e)
 {
     int code = 0;
@@ -224,6 +228,8 @@ static int add_required(struct files *f, size_t i, struct error *e)
     return code;
 }
 
+/* Reads one file as policy.lua, together with the modules that it requires directly or
+ * indirectly. */
 static int read_single_file(struct files *f, const char *path, struct error *e)
 {
     int code = add_file(f, path, "policy.lua", e);
@@ -240,6 +246,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(((const struct bundle_file *)a)->name, ((const struct bundle_file *)b)->name);
 }
 
+/* Serializes the files as a bundle, sorted by name. Fails if it is too large. */
 static int make_bundle(struct files *f, struct buf *bundle, struct error *e)
 {
     qsort(f->list, f->count, sizeof *f->list, compare_names);

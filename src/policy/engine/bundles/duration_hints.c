@@ -52,6 +52,8 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
     return digits > 0 && ends && (at >= line.len || !is_name_char(line.data[at]));
 }
 
+/* Calls `cb` if a source line assigns the setting `s` a plain number that is an implausible
+ * duration. */
 static void check_line(struct span file, size_t number, struct span line, const struct setting *s,
                        duration_hint_cb *cb, void *arg)
 {

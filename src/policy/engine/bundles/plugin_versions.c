@@ -12,6 +12,7 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
+/* Rejects the request unless the cluster's feature level supports plugins. */
 static void check_feature_level(lua_State *L)
 {
     uint32_t level = store_feature_level(vm_store(L));

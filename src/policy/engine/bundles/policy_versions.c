@@ -32,6 +32,8 @@ struct history_entry {
     struct span name; /* The name that the policy declares. */
 };
 
+/* Positions `r` at the first entry of the policy history record. The reader fails if the record is
+ * missing or has another version. */
 static void open_record(const struct store *s, struct reader *r)
 {
     struct span bytes = store_record(s, span_of(HISTORY_RECORD));
@@ -39,6 +41,7 @@ static void open_record(const struct store *s, struct reader *r)
     r->failed = reader_u8(r) != RECORD_VERSION || r->failed;
 }
 
+/* Decodes the next entry of the policy history. Returns false at the end, or if it is malformed. */
 static bool read_entry(struct reader *r, struct history_entry *out)
 {
     if (r->failed || reader_left(r) == 0) {
@@ -51,6 +54,7 @@ static bool read_entry(struct reader *r, struct history_entry *out)
     return !r->failed && version <= UINT32_MAX && restored <= UINT32_MAX;
 }
 
+/* Encodes an entry of the policy history. A name that is too long or not UTF-8 is omitted. */
 static void put_entry(struct buf *out, const struct history_entry *h)
 {
     bool fits = h->name.len <= ID_BYTES_MAX && text_is_utf8(h->name);
@@ -161,6 +165,8 @@ static void validate_bundle(lua_State *L, struct span bundle)
 
 /* ---- Methods --------------------------------------------------------------------------------- */
 
+/* Implements tx:policy_record([version]), which describes a stored policy version, by default the
+ * newest, or returns nil. */
 static int tx_policy_record(lua_State *L)
 {
     object_check_tx(L);
@@ -191,6 +197,8 @@ static int tx_policy_record(lua_State *L)
     return 1;
 }
 
+/* Implements tx:policy_files([version]), which returns a stored policy version's files by name, or
+ * nil. */
 static int tx_policy_files(lua_State *L)
 {
     object_check_tx(L);
@@ -257,6 +265,7 @@ struct span bundle_push(lua_State *L, int files)
     return vm_to_span(L, -1);
 }
 
+/* Calls validate_bundle() on argument 1 as a Lua C function, and returns its two results. */
 static int validate_bundle_entry(lua_State *L)
 {
     validate_bundle(L, vm_to_span(L, 1));
@@ -277,6 +286,7 @@ static void reject_missing_ruleset(lua_State *L, struct span event)
     vm_reject(L, &e);
 }
 
+/* Adds an entry to the replicated record of the policy history. */
 static void write_history(lua_State *L, const struct history_entry *h)
 {
     struct policy *p = vm_of(L);

@@ -12,6 +12,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/chunks.h"
 
+/* Returns a heap copy of `name`. Raises an error if memory runs out. */
 static char *copy_name(lua_State *L, struct span name)
 {
     char *copy = mem_strndup(name.data, name.len);
@@ -21,6 +22,8 @@ static char *copy_name(lua_State *L, struct span name)
     return copy;
 }
 
+/* Returns a field of the table at index `table` as milliseconds. Raises an error unless it is
+ * positive. */
 static uint64_t get_ms(lua_State *L, int table, const char *name)
 {
     lua_getfield(L, table, name);
@@ -64,6 +67,7 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
     lua_pop(L, 1);
 }
 
+/* Records in `set` what kinds of rules the ruleset at index `table` has. */
 static void read_rules(lua_State *L, int table, struct ruleset *set)
 {
     if (lua_getfield(L, table, "rules") != LUA_TTABLE) {
@@ -153,6 +157,7 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
     lua_settop(L, named - 1);
 }
 
+/* Builds a table of the policy's commands by name, and stores a reference to it in `out`. */
 static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
 {
     lua_newtable(L);

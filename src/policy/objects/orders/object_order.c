@@ -13,6 +13,7 @@ static void set_integer(lua_State *L, const char *name, int64_t value)
     lua_setfield(L, -2, name);
 }
 
+/* Pushes one line of an order's price breakdown as a table. */
 static void push_line(lua_State *L, const struct order_line *line)
 {
     struct store *s = vm_store(L);
@@ -57,6 +58,7 @@ static void push_lines(lua_State *L, const struct order *order)
     }
 }
 
+/* Pushes `text` and returns true, unless it is empty. */
 static bool push_text(lua_State *L, struct span text)
 {
     if (text.len == 0) {
@@ -66,6 +68,7 @@ static bool push_text(lua_State *L, struct span text)
     return true;
 }
 
+/* Pushes a time and returns true, unless it is 0. */
 static bool push_ms(lua_State *L, uint64_t ms)
 {
     if (ms == 0) {

@@ -19,6 +19,7 @@ struct place_names removed_place_names(const struct store *s, const struct order
                                  row.text[REMOVED_CATEGORY], row.text[REMOVED_CURRENCY] };
 }
 
+/* Returns true if two price lines have the same event, category, ticket type and unit price. */
 static bool same_line(const struct order_line *a, const struct order_line *b)
 {
     return a->event == b->event && a->type == b->type && a->each == b->each &&

@@ -72,6 +72,7 @@ struct tickets *tickets_read(lua_State *L, const struct order *o)
     return all;
 }
 
+/* Sets a field of the table on top of the stack, unless `text` is empty. */
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {

@@ -286,6 +286,7 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
 
 /* ---- Giving an order away ---- */
 
+/* Returns true if `name` is a valid member of an order's contact details. */
 static bool is_contact_member(struct span name)
 {
     const struct order_column *column = order_field_def(ORDER_CONTACT)->columns;

@@ -21,6 +21,8 @@ struct division {
     bool needs_reorder; /* Without reordering, the store would remove the wrong entries. */
 };
 
+/* Returns true if an order's place matches the requested ticket type. A numbered seat or an empty
+ * type always matches. */
 static bool type_fits(lua_State *L, const struct place *own, struct span type)
 {
     if (type.len == 0 || !(own->number & PLACE_AREA)) {
@@ -29,6 +31,7 @@ static bool type_fits(lua_State *L, const struct place *own, struct span type)
     return own->type != 0 && span_eq(store_name(vm_store(L), own->type), type);
 }
 
+/* Moves `count` places, with their share of the price, from `from` to the selected places. */
 static void move_part(struct division *d, struct place *from, uint32_t count)
 {
     struct place *to = &d->selected->place[d->selected->count++];
@@ -72,6 +75,7 @@ static void reject_missing_type(lua_State *L, const struct division *d, uint32_t
                (int)id.len, id.data, (int)label.len, label.data, (int)type.len, type.data);
 }
 
+/* Returns true if any standing area of the order is overbooked. */
 static bool over_capacity(lua_State *L, const struct order *o)
 {
     bool over = false;
@@ -101,6 +105,7 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
     do_effect(L, &f);
 }
 
+/* Rewrites an order's places so that the selected ones come first, without changing its price. */
 static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;

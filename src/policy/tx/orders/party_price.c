@@ -46,6 +46,8 @@ static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
     return ev != NULL && ruleset_exists(&vm_of(L)->active, ev->ruleset) ? ruleset_of(L, ev) : NULL;
 }
 
+/* Returns true if every event of the places has a known ruleset, and at least one has a price or
+ * charges function. */
 static bool is_priced(lua_State *L, const struct places *party)
 {
     bool any = false;

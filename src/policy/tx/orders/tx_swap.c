@@ -70,6 +70,7 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     side->adjustment = price_adjustment(L, o);
 }
 
+/* Moves a ticket to another seat, keeping its type and price. */
 static void move_ticket(struct place *ticket, const struct place *seat)
 {
     ticket->event = seat->event;
@@ -113,6 +114,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     }
 }
 
+/* Returns true if `p` is one of the seats that this side of the swap gives up. */
 static bool gives_place(const struct side *side, const struct place *p)
 {
     for (uint32_t i = 0; i < side->seats->count; i++) {

@@ -88,6 +88,8 @@ static void apply_sale(lua_State *L, struct seat_request *t)
     sale_apply(L, &t->f, &(struct sale_details){ t->priced ? &t->charges : NULL, t->places });
 }
 
+/* Copies the request's places and ticket types to its effect, and allows overbooking if a rule
+ * does. */
 static void set_places(lua_State *L, struct seat_request *t)
 {
     struct effect *f = &t->f;
@@ -246,6 +248,7 @@ static void check_customer(lua_State *L, const struct seat_request *t)
     }
 }
 
+/* Initializes a request for a new order, with the rules enabled. */
 static void begin_take(struct seat_request *t)
 {
     memset(t, 0, offsetof(struct seat_request, id));
@@ -253,6 +256,7 @@ static void begin_take(struct seat_request *t)
     t->rules = true;
 }
 
+/* Sets the effect's expiry time if the request is for a hold. */
 static void set_hold(lua_State *L, struct seat_request *t, const struct hold *hold)
 {
     if (hold->held) {
@@ -465,6 +469,7 @@ static int do_confirm(lua_State *L)
     return 1;
 }
 
+/* Returns how many of the places in `list` are at `event`. */
 static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
 {
     uint32_t count = 0;
@@ -570,6 +575,7 @@ static int do_reseat(lua_State *L)
     return 1;
 }
 
+/* Returns the kind of request that the string on top of the stack names, or raises an error. */
 static enum verb check_verb(lua_State *L)
 {
     struct span word = vm_check_span(L, -1, "verb");
