@@ -42,6 +42,7 @@ struct config_source {
     struct config *out;
 };
 
+/* The Lua count hook that stops a configuration file that runs for too long. */
 static void over_budget(lua_State *L, lua_Debug *ar)
 {
     (void)ar;
@@ -67,6 +68,7 @@ static void *config_alloc(void *ud, void *block, size_t old_bytes, size_t bytes)
     return out;
 }
 
+/* Returns an environment variable to Lua, or nil if it is unset or empty. */
 static int l_getenv(lua_State *L)
 {
     const char *value = getenv(luaL_checkstring(L, 1));

@@ -158,6 +158,8 @@ static char *copy_string(lua_State *L)
     return text != NULL ? memcpy(mem_must_alloc(len + 1), text, len + 1) : NULL;
 }
 
+/* Returns the position of `value` in `names`, which must contain it. NULL selects the first
+ * choice. */
 static int choice_index(const char *const *names, const char *value)
 {
     int i = 0;

@@ -67,6 +67,7 @@ bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; 
 
 /* ---- On the background thread ------------------------------------------------------- */
 
+/* Renames PATH to PATH.1, PATH.1 to PATH.2 and so on, keeping APPEND_FILES_KEPT old files. */
 static int rotate_files(const struct file_queue *q, const char *path)
 {
     const struct env_ops *ops = q->env->ops;
@@ -83,6 +84,7 @@ static int rotate_files(const struct file_queue *q, const char *path)
     return 0;
 }
 
+/* Appends an operation's text to a file, first rotating the file if it would become too large. */
 static int write_op(const struct file_queue *q, struct file_op *op, const char *path)
 {
     const struct env_ops *ops = q->env->ops;
@@ -112,6 +114,7 @@ static int write_op(const struct file_queue *q, struct file_op *op, const char *
     return code;
 }
 
+/* Replaces a file's contents by writing a temporary file and renaming it. */
 static int replace_op(const struct file_queue *q, struct file_op *op, const char *path)
 {
     const struct env_ops *ops = q->env->ops;
@@ -127,6 +130,7 @@ static int replace_op(const struct file_queue *q, struct file_op *op, const char
     return code != 0 ? code : ops->rename(q->env, part, path, &op->error);
 }
 
+/* Performs the oldest queued write on a background thread. */
 static void job_run(struct env_job *job)
 {
     struct file_queue *q = job->arg;
@@ -150,6 +154,7 @@ static void job_run(struct env_job *job)
 
 static void next_job(struct file_queue *q);
 
+/* Reports the result of a write to its task, or logs its error, and starts the next write. */
 static void job_done(struct env_job *job)
 {
     struct file_queue *q = job->arg;
@@ -167,6 +172,7 @@ static void job_done(struct env_job *job)
     next_job(q);
 }
 
+/* Starts the oldest queued write, unless one is running. */
 static void next_job(struct file_queue *q)
 {
     if (q->ops.first != NULL && !q->busy) {
@@ -176,6 +182,8 @@ static void next_job(struct file_queue *q)
     }
 }
 
+/* Queues a write that appends to or replaces the file `name`. `await`, if given, gets the result.
+ * Returns false if memory runs out. */
 static bool put_op(struct file_queue *q, const char *name, bool replace, struct span text,
                    struct await *await)
 {
@@ -201,6 +209,8 @@ void file_queue_replace(struct file_queue *q, const char *name, struct span text
     (void)put_op(q, name, true, text, NULL);
 }
 
+/* Returns true if `name` is a plain file name of up to 100 letters, digits, '.', '_' and '-' that
+ * is not hidden. */
 static bool name_allowed(struct span name)
 {
     if (name.len == 0 || name.len > 100 || name.data[0] == '.') {

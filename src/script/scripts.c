@@ -45,6 +45,7 @@ static int load_shipped(lua_State *L)
     return 0;
 }
 
+/* Loads the built-in node commands, which are the embedded files in commands/node/. */
 static int load_commands(struct scripts *s, struct error *e)
 {
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
@@ -59,6 +60,7 @@ static int load_commands(struct scripts *s, struct error *e)
     return 0;
 }
 
+/* Runs the periodic work of the plugins, the hooks and the queries. */
 static void on_tick(void *arg)
 {
     struct scripts *s = arg;
@@ -68,6 +70,7 @@ static void on_tick(void *arg)
     queries_tick(s->queries);
 }
 
+/* Copies the options, and creates the submodules and timers. Returns ERR_NOMEM on failure. */
 static int set_up(struct scripts *s, const struct scripts_options *o, struct error *e)
 {
     s->env = o->env;

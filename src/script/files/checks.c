@@ -64,6 +64,8 @@ int host_check(lua_State *L)
 
 /* ---- Results ------------------------------------------------------------------------------- */
 
+/* Appends the result of one `doctor` check as a JSON object. A check that failed is reported as an
+ * error. */
 static void put_check(struct buf *b, const struct script_call *q)
 {
     json_put_comma(b);
@@ -84,6 +86,7 @@ static void put_check(struct buf *b, const struct script_call *q)
     buf_put_u8(b, '}');
 }
 
+/* Passes the results of all calls to the waiting task, and frees the group. */
 static void call_group_finish(struct call_group *p)
 {
     struct await *a = p->await;
@@ -109,6 +112,7 @@ static void call_group_finish(struct call_group *p)
     await_ready(a);
 }
 
+/* Keeps the value that a called function returns, and ignores its other output. */
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct script_call *q = arg;
@@ -119,6 +123,7 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
+/* Records how one call ended, and finishes the group after its last call. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct script_call *q = arg;
@@ -137,6 +142,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { on_output, on_done };
 
+/* Kills the group's calls that are still running. */
 static void on_timeout(void *arg)
 {
     struct call_group *p = arg;
@@ -149,6 +155,8 @@ static void on_timeout(void *arg)
 
 /* ---- Calling ------------------------------------------------------------------------------- */
 
+/* Creates a group for `count` calls and starts its timeout. `checks` is true for `doctor` checks,
+ * and false for a completion. */
 static struct call_group *call_group_new(lua_State *L, size_t count, bool checks)
 {
     struct task *t = task_current(L);
@@ -197,6 +205,7 @@ static int call_group_done(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "[]");
 }
 
+/* Suspends the current task until all calls of the group have finished. */
 static int wait_for(lua_State *L, struct call_group *p)
 {
     struct await *a = p->await;

@@ -116,6 +116,7 @@ static int end_protected(lua_State *L)
     return 0;
 }
 
+/* Converts the Lua error of a script that failed to load to `e`, and returns its code. */
 static int load_failed(struct script_load *l, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -202,6 +203,8 @@ void script_files_free(struct script_file *files, size_t count)
     mem_free(files);
 }
 
+/* Loads a node script and registers its commands. After an error, the node continues without the
+ * script. */
 static void load_at_startup(struct scripts *s, struct script_file *file)
 {
     struct buf text = BUF_INIT;
@@ -260,6 +263,7 @@ uint64_t scripts_hash(const struct scripts *s)
 
 /* ---- Listing --------------------------------------------------------------------------------- */
 
+/* Pushes a table that describes a node script for the `scripts` command. */
 static void push_script(lua_State *L, const struct script_file *file)
 {
     const struct vm *vm = file->vm;

@@ -39,6 +39,7 @@ struct reload {
     struct error error;
 };
 
+/* Frees a reload, and retires any script VMs that it still owns. */
 static void reload_drop(struct reload *r)
 {
     for (size_t i = 0; i < r->texts_count; i++) {
@@ -99,6 +100,7 @@ static void reload_run(struct env_job *job)
     }
 }
 
+/* Resumes the reloading task after the background job has read the scripts. */
 static void reload_read(struct env_job *job)
 {
     struct reload *r = job->arg;
@@ -165,6 +167,7 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
     return files;
 }
 
+/* Starts reading the scripts in the background, and suspends the task `t` until that is done. */
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
 {
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
@@ -298,6 +301,7 @@ static void ignore_output(void *arg, const char *kind, struct span text, struct 
     (void)arg, (void)kind, (void)text, (void)columns;
 }
 
+/* Logs the outcome of a reload that SIGHUP requested. */
 static void on_reloaded(void *arg, int status, const struct error *e, struct span traceback)
 {
     (void)arg, (void)traceback;

@@ -59,6 +59,8 @@ struct vm *command_vm(const struct scripts *s, const struct command_def *def)
     return NULL;
 }
 
+/* Adds a VM's node commands to the registry. Fails if another script already defines one of
+ * them. */
 static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
 {
     for (size_t i = 0; i < vm->defs_count; i++) {
@@ -99,6 +101,8 @@ int commands_publish(struct scripts *s, struct error *e)
 
 /* ---- Running a command ---------------------------------------------------------------- */
 
+/* Pushes a command argument as the Lua value for its type. A time becomes milliseconds since
+ * 1970. */
 static void push_value(lua_State *L, const struct call_value *v)
 {
     switch (v->def->type) {

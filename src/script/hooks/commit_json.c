@@ -9,6 +9,7 @@
 #include "script/hooks/hooks_impl.h"
 #include "script/tasks/await.h"
 
+/* Appends JSON text as it is, or null if it is empty. */
 static void put_raw(struct buf *b, struct span json)
 {
     buf_put(b, json.len > 0 ? json.data : "null", json.len > 0 ? json.len : 4);
@@ -41,6 +42,7 @@ static void put_effects(struct buf *b, struct span effects, uint32_t active, str
     json_field_int(b, "policy", policy);
 }
 
+/* Appends one transaction of a log entry as a JSON object, with its effects. */
 static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t active,
                             struct buf *scratch)
 {
@@ -58,6 +60,7 @@ static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t a
     buf_put_u8(b, '}');
 }
 
+/* Appends the JSON member "transactions", decoding them from `r`. */
 static void put_transactions(struct buf *b, struct reader *r, const struct entry_head *head,
                              uint32_t active)
 {
@@ -91,6 +94,7 @@ struct changes {
     const struct store *store;
 };
 
+/* Appends one seat change as a JSON object. */
 static void put_change(void *arg, const struct change *c)
 {
     const struct changes *x = arg;

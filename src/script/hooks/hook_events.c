@@ -48,6 +48,7 @@ enum audience {
     LEADER_ONLY_HANDLERS
 };
 
+/* Returns true if a handler is registered for `hook` and belongs to the audience `to`. */
 static bool handler_matches(enum audience to, const struct handler *h, const char *hook)
 {
     if (strcmp(h->name, hook) != 0) {
@@ -56,6 +57,7 @@ static bool handler_matches(enum audience to, const struct handler *h, const cha
     return h->leader_only ? to != ALL_BUT_LEADER_ONLY : to != LEADER_ONLY_HANDLERS;
 }
 
+/* Returns which handlers get an event now. Leader-only handlers are included only on the leader. */
 static enum audience audience_of_event(const struct scripts *s)
 {
     return s->role == ROLE_LEADER ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
@@ -63,12 +65,14 @@ static enum audience audience_of_event(const struct scripts *s)
 
 void scripts_tap(struct scripts *s, const struct script_tap *tap) { s->hooks->tap = *tap; }
 
+/* Returns true if the program that embeds this node listens to `hook`. */
 static bool tap_wants(const struct scripts *s, const char *hook)
 {
     const struct script_tap *tap = &s->hooks->tap;
     return tap->wants != NULL && tap->wants(tap->arg, hook);
 }
 
+/* Returns true if the embedding program or any handler in the audience `to` listens to `hook`. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
@@ -84,6 +88,7 @@ static bool has_subscriber(const struct scripts *s, const char *hook, enum audie
     return false;
 }
 
+/* Passes an event to the embedding program, and queues it for each matching handler. */
 static void deliver_event(struct scripts *s, const char *hook, struct span json, uint64_t index,
                           enum audience to)
 {
@@ -109,6 +114,7 @@ void scripts_event(struct scripts *s, const char *hook, struct span json)
     }
 }
 
+/* Delivers `json` as an event unless memory ran out while it was built, and frees it. */
 static void deliver_json(struct scripts *s, const char *hook, struct buf *json)
 {
     if (!json->failed) {
@@ -117,6 +123,7 @@ static void deliver_json(struct scripts *s, const char *hook, struct buf *json)
     buf_free(json);
 }
 
+/* Delivers the `leader` event for the last reported leader and term. */
 static void announce_leader(struct scripts *s)
 {
     struct hook_state *x = s->hooks;
@@ -181,6 +188,7 @@ static uint64_t current_cursor(const struct scripts *s, bool *any)
     return cursor;
 }
 
+/* Writes the log index up to which commits have been handled to a file, if it has advanced. */
 static void save_cursor(struct scripts *s)
 {
     bool any;
@@ -275,6 +283,7 @@ void scripts_policy(struct scripts *s, uint32_t version)
     deliver_json(s, "policy", &json);
 }
 
+/* Delivers the `snapshot` event if this node has a new snapshot. */
 static void poll_for_snapshot(struct scripts *s)
 {
     struct cluster_status st;
@@ -331,6 +340,7 @@ void scripts_begin(struct scripts *s)
     }
 }
 
+/* Returns true if no event handler has work left. Timers are ignored. */
 static bool all_idle(const struct scripts *s)
 {
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -343,6 +353,8 @@ static bool all_idle(const struct scripts *s)
     return true;
 }
 
+/* Completes the shutdown of the hooks once the handlers and file writes have finished, or the
+ * deadline has passed. */
 static void stop_if_idle(struct scripts *s)
 {
     bool late = s->env->ops->mono_ms(s->env) >= s->hooks->stop_deadline_ms;

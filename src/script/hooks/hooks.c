@@ -60,6 +60,8 @@ static void item_free(struct hook_item *it)
 
 static const struct task_events handler_events;
 
+/* Starts the task that consumes a handler's queue. h->task stays NULL if that is not possible
+ * now. */
 static void start_runner(struct handler *h)
 {
     char name[64];
@@ -102,6 +104,7 @@ void handler_enqueue(struct handler *h, struct hook_payload *p)
     }
 }
 
+/* Frees the event that a handler was working on, if any, and records whether the call failed. */
 static void finish_item(struct handler *h)
 {
     if (h->working != NULL) {
@@ -113,6 +116,7 @@ static void finish_item(struct handler *h)
     }
 }
 
+/* Removes and returns a handler's oldest queued event, or NULL. */
 static struct hook_item *take_item(struct handler *h)
 {
     struct hook_item *it = h->events.first;
@@ -128,6 +132,8 @@ bool handler_idle(const struct handler *h) { return h->working == NULL && h->eve
 
 /* ---- The handler's coroutine -------------------------------------------------------------- */
 
+/* Returns a handler's next event and the number of missed ones to Lua, with a new budget. Yields
+ * while the queue is empty. */
 static int next_continue(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -159,6 +165,7 @@ int host_next(lua_State *L)
     return next_continue(L, LUA_OK, 0);
 }
 
+/* Records and logs a handler's error, with secrets removed. */
 static void note_failure(struct handler *h, const char *message)
 {
     struct scripts *s = h->vm->scripts;
@@ -207,6 +214,7 @@ void handler_log_output(void *arg, const char *kind, struct span text, struct sp
     log_info("%s: %.*s", h->vm->name, (int)(text.len < 2000 ? text.len : 2000), text.data);
 }
 
+/* Cleans up when a handler's task has ended, and starts a new one if events are waiting. */
 static void handler_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct handler *h = arg;
@@ -414,6 +422,8 @@ static void start_period(struct handler *h, bool ran)
     env->ops->timer_start(h->timer, wait);
 }
 
+/* Runs a handler that was registered with every(), unless its previous run has not finished, and
+ * restarts its timer. */
 static void on_every(void *arg)
 {
     struct handler *h = arg;

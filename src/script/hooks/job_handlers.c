@@ -22,11 +22,13 @@ struct job_task {
     char error[JOB_ERROR_BYTES_MAX * 4]; /* It is truncated only after secrets are removed. */
 };
 
+/* Returns the owner of the job queues that a VM serves: its plugin, or else the policy. */
 static struct span owner_of(const struct vm *vm)
 {
     return span_of(vm->kind == VM_PLUGIN ? vm->name : JOB_OWNER_POLICY);
 }
 
+/* Returns a VM's handler for the job `name`, or NULL. */
 static struct handler *handler_in(const struct vm *vm, struct span name)
 {
     struct handler *h = vm->handlers;
@@ -36,6 +38,7 @@ static struct handler *handler_in(const struct vm *vm, struct span name)
     return h;
 }
 
+/* Returns the loaded handler for a job queue, or NULL. */
 static void *find_handler(void *arg, const struct job_queue *q)
 {
     const struct scripts *s = arg;
@@ -97,6 +100,7 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
+/* Reports the outcome of a job's task to the job runner, and frees the task's state. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct job_task *j = arg;
@@ -118,6 +122,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     mem_free(j);
 }
 
+/* Starts one attempt of a job as a task in the handler's VM. Returns a handle for cancel_job(), or
+ * NULL on failure. */
 static void *start_job(void *arg, void *handler, const struct job *job, struct job_attempt *attempt)
 {
     static const struct task_events events = { on_output, on_done };
@@ -143,6 +149,7 @@ static void *start_job(void *arg, void *handler, const struct job *job, struct j
     return j;
 }
 
+/* Kills a job's task without reporting an outcome. */
 static void cancel_job(void *arg, void *handle)
 {
     struct job_task *j = handle;

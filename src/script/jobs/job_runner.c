@@ -70,6 +70,7 @@ static uint64_t cluster_time_ms(const struct job_runner *r)
     return wall > logged ? wall : logged;
 }
 
+/* Makes the leader look for due jobs soon, unless that is already scheduled. */
 static void schedule_pass(struct job_runner *r)
 {
     if (r->leads && !r->pass_soon) {
@@ -104,6 +105,8 @@ static void free_attempts_in(struct job_runner *r, enum attempt_state state)
 
 /* ---- Recording outcomes ---------------------------------------------------------------------- */
 
+/* Schedules the submission of finished attempts' outcomes, unless one is scheduled or in
+ * progress. */
 static void schedule_send(struct job_runner *r, uint64_t after_ms)
 {
     if (!r->send_scheduled && !r->sending) {
@@ -165,6 +168,7 @@ static bool is_failure(const struct job_outcome *outcome)
     return outcome->result == JOB_FAILED || outcome->result == JOB_GAVE_UP;
 }
 
+/* Stores an attempt's outcome as the JSON object that `finish-jobs` takes. */
 static void encode_outcome(struct job_attempt *a, const struct job_outcome *outcome)
 {
     struct buf *out = &a->outcome;
@@ -222,11 +226,13 @@ struct due_queue {
     bool has_next[JOB_DEAD];
 };
 
+/* Makes sure that the next pass runs within `ms` milliseconds. */
 static void wake_after(struct job_pass *p, uint64_t ms)
 {
     p->wait_ms = ms < p->wait_ms ? ms : p->wait_ms;
 }
 
+/* Returns true if the job with this ID has an attempt whose outcome has not committed yet. */
 static bool is_attempted(const struct job_runner *r, struct span id)
 {
     const struct job_attempt *a = r->attempts;
@@ -357,6 +363,7 @@ static void stop_overdue(struct job_runner *r)
     }
 }
 
+/* Stops overdue attempts, starts the jobs that are due, and schedules the next pass. */
 static void run_pass(void *arg)
 {
     struct job_runner *r = arg;
@@ -407,6 +414,8 @@ struct job_metrics {
     struct buf *out;
 };
 
+/* Appends a queue's Prometheus samples for its number of jobs in each state, and continues the
+ * listing. */
 static bool put_counts(void *arg, const struct job_queue *q)
 {
     const struct job_metrics *m = arg;
@@ -418,6 +427,8 @@ static bool put_counts(void *arg, const struct job_queue *q)
     return true;
 }
 
+/* Appends a queue's Prometheus sample for how overdue its first job is, and continues the
+ * listing. */
 static bool put_lateness(void *arg, const struct job_queue *q)
 {
     const struct job_metrics *m = arg;

@@ -64,6 +64,7 @@ struct node_position {
     lua_Integer index; /* Zero-based position in the profile's list of nodes, or -1. */
 };
 
+/* Finds a node's index in the `nodes` list of the profile's JSON. It runs in a protected call. */
 static int find_node_position(lua_State *L)
 {
     struct node_position *p = lua_touserdata(L, 1);

@@ -29,6 +29,7 @@ struct script_feed {
     size_t at;
 };
 
+/* Unsubscribes a feed from the service, if it is still subscribed. */
 static void close_feed(struct script_feed *f)
 {
     if (f->watch != NULL) {
@@ -37,6 +38,7 @@ static void close_feed(struct script_feed *f)
     }
 }
 
+/* Closes a feed that has missed items, and records `why` for its reader. */
 static void lose_feed(struct script_feed *f, const char *why)
 {
     f->lost = true;
@@ -44,6 +46,7 @@ static void lose_feed(struct script_feed *f, const char *why)
     close_feed(f);
 }
 
+/* Buffers a new item of a feed, and wakes the task that is waiting for it. */
 static void on_item(void *arg, uint64_t index, struct span json)
 {
     struct script_feed *f = arg;
@@ -69,6 +72,7 @@ static void on_item(void *arg, uint64_t index, struct span json)
     }
 }
 
+/* Closes and frees all feeds of a task. */
 static void end_feeds(struct task *t)
 {
     while (t->feeds != NULL) {
@@ -96,6 +100,7 @@ static struct script_feed *check_feed(lua_State *L)
     return NULL;
 }
 
+/* Closes and frees the feed that is argument 1, if it belongs to the running task. */
 static int feed_end(lua_State *L)
 {
     struct script_feed **slot = luaL_checkudata(L, 1, FEED_META);
@@ -132,6 +137,8 @@ static bool push_oldest(lua_State *L, struct script_feed *f)
     return true;
 }
 
+/* Returns the result of feed:next() to Lua: the oldest item, nil after a timeout, or nil and an
+ * error if items were missed. */
 static int next_done(lua_State *L, int status, lua_KContext context)
 {
     struct script_feed *f = check_feed(L);
@@ -150,6 +157,7 @@ static int next_done(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
+/* Implements feed:next([ms]), which waits up to `ms` milliseconds for an item. */
 static int feed_next(lua_State *L)
 {
     struct script_feed *f = check_feed(L);
@@ -165,6 +173,7 @@ static int feed_next(lua_State *L)
     return lua_yieldk(L, 0, 0, next_done);
 }
 
+/* Implements node.feed(kind [, event [, after]]), which subscribes the current task to a feed. */
 static int feed_new(lua_State *L)
 {
     static const char *const kinds[] = { "changes", "requests", "commits", NULL };

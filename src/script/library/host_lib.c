@@ -21,6 +21,7 @@
 
 /* ---- host.call -------------------------------------------------------------------------- */
 
+/* Stores a command's result, and resumes the task that called it. */
 static void on_response(struct request *r, const struct answer *answer)
 {
     struct await *a = r->arg;
@@ -42,6 +43,7 @@ static void on_streamed_output(struct request *r, const char *kind, struct span 
     }
 }
 
+/* Returns false while the calling task is paused because its client is not keeping up. */
 static bool accepts_output(struct request *r)
 {
     struct await *a = r->arg;
@@ -57,6 +59,7 @@ static void submit_call(struct task *t, struct await *a)
     sink->submit(sink->service, &a->request);
 }
 
+/* Submits a command again after the pause between attempts, and waits for its response. */
 static int retry_call(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -89,6 +92,7 @@ static bool should_retry(struct task *t, struct await *a)
     return false;
 }
 
+/* Returns a command's result to Lua, or pauses and retries it after a temporary error. */
 static int call_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -141,6 +145,8 @@ static uint64_t *session_index_of(struct task *t)
     return t->node_request != NULL ? t->node_request->seen_index : &t->seen_index;
 }
 
+/* Runs the command whose name and arguments are on the stack, suspending the task until it
+ * responds. `raw` also returns the JSON text. */
 static int call_command(lua_State *L, bool raw)
 {
     struct task *t = task_current(L);
@@ -190,6 +196,7 @@ static int host_ask(lua_State *L) { return call_command(L, true); }
 
 /* ---- Other host functions -------------------------------------------------------------------- */
 
+/* A continuation that returns no values. */
 static int emit_done(lua_State *L, int status, lua_KContext context)
 {
     (void)L, (void)status, (void)context;
@@ -212,6 +219,8 @@ static int wait_for_caller(lua_State *L, int status, lua_KContext context)
     return lua_yieldk(L, 0, 0, wait_for_caller);
 }
 
+/* Sends a node command's output to its client, and suspends the task if the client is not keeping
+ * up. */
 static int emit_to_caller(lua_State *L, struct task *t, const char *kind, struct span text)
 {
     struct request_sink *sink = &t->vm->scripts->sink;
@@ -233,6 +242,8 @@ static int host_listens(lua_State *L)
     return 1;
 }
 
+/* Implements host.emit(kind, text [, columns]), which sends output to the task's console or
+ * client. */
 static int host_emit(lua_State *L)
 {
     struct span text, columns;
@@ -257,6 +268,7 @@ static int host_emit(lua_State *L)
     return 0;
 }
 
+/* Implements host.sleep(ms), which suspends the task. */
 static int host_sleep(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -273,6 +285,7 @@ static int host_sleep(lua_State *L)
     return lua_yieldk(L, 0, 0, emit_done);
 }
 
+/* Implements host.exit(status), which ends the task. */
 static int host_exit(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -287,6 +300,7 @@ static int host_exit(lua_State *L)
     return lua_yield(L, 0);
 }
 
+/* Implements host.now(), which returns the wall clock time in milliseconds. */
 static int host_now(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -294,6 +308,8 @@ static int host_now(lua_State *L)
     return 1;
 }
 
+/* Implements host.log(level, text), which writes to the node's log under the task's or script's
+ * name. */
 static int host_log(lua_State *L)
 {
     static const char *const names[] = { "debug", "info", "warn", "error", NULL };
@@ -304,6 +320,8 @@ static int host_log(lua_State *L)
     return 0;
 }
 
+/* Implements host.define(name), which returns a command's definition, or nothing if it is
+ * unknown. */
 static int host_define(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -344,6 +362,8 @@ static int guard_message(lua_State *L)
     return 1;
 }
 
+/* Returns the results of host.guard() as pcall does: true and the values, or false and the
+ * error. */
 static int guard_done(lua_State *L, int status, lua_KContext context)
 {
     (void)context;
@@ -357,6 +377,8 @@ static int guard_done(lua_State *L, int status, lua_KContext context)
     return 2;
 }
 
+/* Implements host.guard(f, ...), a pcall that may yield and uses guard_message() as its message
+ * handler. */
 static int host_guard(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);

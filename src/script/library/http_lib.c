@@ -25,6 +25,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     await_ready(a);
 }
 
+/* Cancels the HTTP request that a task was waiting for. */
 static void cancel_call(struct scripts *s, struct await *a)
 {
     s->outgoing.cancel(s->outgoing.arg, a->number);

@@ -104,6 +104,8 @@ static void push_effect(lua_State *L, const struct effect *f)
     lua_pushstring(L, text);
 }
 
+/* Sets the field "effects" of the table on top of the stack to descriptions of the first
+ * EFFECTS_SHOWN effects. */
 static void set_effects(lua_State *L, struct span effects)
 {
     struct buf *scratch = &script_vm(L)->scratch;
@@ -128,6 +130,7 @@ static void set_effects(lua_State *L, struct span effects)
     lua_setfield(L, -2, "effects");
 }
 
+/* Pushes a table that describes one transaction of a log entry. */
 static void push_transaction(lua_State *L, const struct entry_tx *tx)
 {
     lua_createtable(L, 0, 6);
@@ -142,6 +145,8 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
     set_effects(L, tx->effects);
 }
 
+/* Adds a log entry's time and transactions to the table on top of the stack, or "unreadable" if it
+ * cannot be decoded. */
 static void set_transactions(lua_State *L, struct span data)
 {
     struct reader r;
@@ -171,6 +176,8 @@ static const char *kind_of_entry(const struct cluster_entry *entry)
     return entry->change ? "change" : "barrier";
 }
 
+/* Implements node.entry(index), which returns a decoded log entry, or nothing if this node does not
+ * have it. */
 static int node_entry(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -16,6 +16,7 @@ static void on_submitted(void *arg, const struct error *e)
     await_ready(a);
 }
 
+/* Cancels the sending of the mail that a task was waiting for. */
 static void cancel_submission(struct scripts *s, struct await *a)
 {
     s->mail.cancel(s->mail.arg, a->number);

@@ -8,6 +8,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
+/* Creates the state in which the current task waits for a result. Raises an error if memory runs
+ * out. */
 static struct await *new_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));
@@ -24,6 +26,7 @@ static void field_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
+/* Writes the JSON object that describes a finished backup. */
 static void put_backup_info(struct buf *b, const struct backup_head *h, const char *path,
                             uint64_t bytes)
 {
@@ -38,6 +41,7 @@ static void put_backup_info(struct buf *b, const struct backup_head *h, const ch
     buf_put_str(b, "}");
 }
 
+/* Resumes the waiting task with the backup's description or its error. */
 static void on_backup(void *arg, int status, const struct error *e, const struct backup_head *head,
                       const char *path, uint64_t bytes)
 {
@@ -52,6 +56,7 @@ static void on_backup(void *arg, int status, const struct error *e, const struct
     await_ready(a);
 }
 
+/* Resumes the waiting task when the snapshot has been written or has failed. */
 static void on_snapshot(void *arg, int status)
 {
     struct await *a = arg;

@@ -15,6 +15,7 @@
 #include "script/tasks/task.h"
 #include "store/order_fields.h"
 
+/* Pushes a list that describes each member of the cluster. */
 static void push_members(lua_State *L, const struct cluster_status *s)
 {
     lua_createtable(L, (int)s->members_count, 0);
@@ -131,6 +132,7 @@ static int node_counts(lua_State *L)
     return 1;
 }
 
+/* Implements node.config(), which returns this node's profile as a table. */
 static int node_config(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -221,6 +223,7 @@ static int node_kill(lua_State *L)
 
 /* ---- Asynchronous cluster operations --------------------------------------------- */
 
+/* Resumes the waiting task with the status of a cluster operation. */
 static void on_cluster(void *arg, int status)
 {
     struct await *a = arg;
@@ -235,6 +238,8 @@ static int cluster_done(lua_State *L, int status, lua_KContext context)
     return await_true(L, await_end(L));
 }
 
+/* Creates the state in which the current task waits for a cluster operation. Raises an error if
+ * memory runs out. */
 static struct await *cluster_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));

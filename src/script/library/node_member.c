@@ -66,6 +66,7 @@ static void set_packed_text(lua_State *L, const char *key, const uint64_t *words
     script_set_string(L, key, text);
 }
 
+/* Pushes a table with the last status report that a member has sent. */
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
     const struct cluster_vitals *v = &m->vitals;

@@ -97,6 +97,8 @@ static int by_value(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+/* Appends a JSON member with the count, median and 99th percentile of the latency probes. It sorts
+ * the samples. */
 static void put_samples(struct buf *b, const char *name, struct samples *s)
 {
     json_put_key(b, name);
@@ -110,6 +112,8 @@ static void put_samples(struct buf *b, const char *name, struct samples *s)
     buf_put_u8(b, '}');
 }
 
+/* Writes the task's result: the rehearsal's report, with the elapsed time and the node's latency
+ * before and during it. */
 static void put_result(struct run *r)
 {
     struct buf *out = &r->await->json;
@@ -148,6 +152,7 @@ static void finish_run(struct run *r)
     await_ready(a);
 }
 
+/* Ends the rehearsal with an error. */
 static void fail_run(struct run *r, int code, const char *why)
 {
     r->status = error_set(&r->error, code, "%s", why);
@@ -159,6 +164,7 @@ static void fail_run(struct run *r, int code, const char *why)
 
 static void start_replay_if_ready(struct run *r);
 
+/* Records the latency of a finished probe request. */
 static void on_probe(struct request *request, const struct answer *a)
 {
     struct run *r = request->arg;
@@ -174,6 +180,8 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
+/* Sends the next request that measures the node's latency, or ends the initial measurement when its
+ * time is up. */
 static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
@@ -198,12 +206,14 @@ static void on_probe_timer(void *arg)
 
 /* ---- The steps ------------------------------------------------------------------------------ */
 
+/* Lets the background job sleep if the node is busy. */
 static void pause_job(void *arg)
 {
     struct run *r = arg;
     r->env->ops->rest(r->env, &r->job);
 }
 
+/* Replays the copied log against the candidate policy, on a background thread. */
 static void job_run(struct env_job *job)
 {
     struct run *r = job->arg;
@@ -218,6 +228,7 @@ static void job_run(struct env_job *job)
     buf_free(&r->refusals);
 }
 
+/* Records how long the replay took, and ends the rehearsal. */
 static void job_done(struct env_job *job)
 {
     struct run *r = job->arg;
@@ -225,6 +236,8 @@ static void job_done(struct env_job *job)
     finish_run(r);
 }
 
+/* Starts the replay job once the snapshot has been loaded into `store`, or ends the rehearsal with
+ * the error. */
 static void on_state(void *arg, int status, struct store *store, const struct error *e)
 {
     struct run *r = arg;
@@ -239,6 +252,7 @@ static void on_state(void *arg, int status, struct store *store, const struct er
     r->env->ops->job(r->env, &r->job);
 }
 
+/* Starts or restarts copying the log from the newest snapshot on. */
 static void begin_run(struct run *r)
 {
     r->attempts++;
@@ -248,6 +262,8 @@ static void begin_run(struct run *r)
     r->env->ops->timer_start(r->slice, 0);
 }
 
+/* Copies the next part of the log, and loads the snapshot after the last part. It restarts if the
+ * log was compacted meanwhile. */
 static void on_slice(void *arg)
 {
     struct run *r = arg;
@@ -284,6 +300,8 @@ static void start_replay_if_ready(struct run *r)
     }
 }
 
+/* Stores the rejections that were collected from the nodes. `missing` is the number of nodes that
+ * did not respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct run *r = arg;
@@ -328,6 +346,7 @@ static void read_bundle(lua_State *L, struct buf *out)
     lua_pop(L, 3);
 }
 
+/* Returns a heap copy of the Lua string at `index`, or NULL. */
 static char *copy_string(lua_State *L, int index)
 {
     size_t len;
@@ -335,6 +354,7 @@ static char *copy_string(lua_State *L, int index)
     return text != NULL ? mem_strndup(text, len) : NULL;
 }
 
+/* Copies the roles of user number `i` from the table on top of the stack, which is at index 3. */
 static void read_roles(lua_State *L, struct run *r, size_t i)
 {
     size_t n = 0;
@@ -379,6 +399,7 @@ static void read_users(lua_State *L, struct run *r)
     r->options.other_access = n > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
 }
 
+/* Returns an integer field of argument 1, or 0 if it is absent or negative. */
 static uint64_t read_number(lua_State *L, const char *name)
 {
     lua_getfield(L, 1, name);
@@ -394,6 +415,7 @@ static int put_report(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "null");
 }
 
+/* Creates the state of a rehearsal for the current task. Raises an error if memory runs out. */
 static struct run *run_new(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

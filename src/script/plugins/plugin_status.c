@@ -29,6 +29,7 @@ __attribute__((format(printf, 3, 4))) static void report(const struct problem_vi
     v->fn(v->arg, v->plugin, kind, text);
 }
 
+/* Reports a plugin's failing timer as a problem. */
 static void report_timer(void *arg, const char *label, const char *error)
 {
     report(arg, PLUGIN_FAILING, "%s failed: %s", label, error);
@@ -68,6 +69,7 @@ static void each_problem(const struct scripts *s, problem_fn fn, void *arg)
     }
 }
 
+/* Adds the kind of a plugin's problem to the bit set that `arg` points to. */
 static void add_flag(void *arg, const char *plugin, unsigned kind, const char *text)
 {
     (void)plugin, (void)text;
@@ -107,6 +109,8 @@ int node_plugin_problems(lua_State *L)
 
 /* Names and paths contain no character that a label would have to escape. */
 
+/* Appends Prometheus samples for each plugin route: its total time if `seconds` is true, and
+ * otherwise its request counts. */
 static void put_route_metrics(const struct scripts *s, struct buf *out, bool seconds)
 {
     for (const struct plugin_slot *slot = s->plugins->slots; slot != NULL; slot = slot->next) {

@@ -27,6 +27,7 @@ struct route_call {
 
 static struct env *env_of(const struct route_call *c) { return c->plugin->vm->scripts->env; }
 
+/* Frees a route call once the server has released it and its task has ended. */
 static void free_if_unused(struct route_call *c)
 {
     struct vm *vm = c->plugin->vm;
@@ -96,6 +97,7 @@ void route_call_count(struct route_call *c, int status) { c->route->responses[st
 
 /* ---- The end of the task --------------------------------------------------------------------- */
 
+/* Counts a route's error, and logs it at most once a second. */
 static void record_failure(struct route_call *c, const char *message, struct span traceback)
 {
     struct plugin_route *route = c->route;
@@ -110,6 +112,8 @@ static void record_failure(struct route_call *c, const char *message, struct spa
     }
 }
 
+/* Updates the route's statistics when its task has ended, and ends or fails a response that is
+ * still open. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct route_call *c = arg;
@@ -170,6 +174,8 @@ void route_call_release(struct route_call *c)
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 
+/* Returns the route call of the running task, or raises an error if the task is not serving a
+ * route. */
 static struct route_call *current_call(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -200,6 +206,7 @@ static int output_respond(lua_State *L)
     return 1;
 }
 
+/* Restarts the route's timeout from now. */
 static void extend_deadline(struct route_call *c)
 {
     c->deadline_ms = env_of(c)->ops->mono_ms(env_of(c)) + c->route->timeout_ms;

@@ -65,6 +65,7 @@ void row_table_close(struct row_table *t)
     *t = (struct row_table){ 0 };
 }
 
+/* Inserts the row at position `at` into its hash bucket. */
 static void link_row(struct row_table *t, uint32_t at)
 {
     struct stored_row *row = stored_row_at(t, at);
@@ -150,6 +151,7 @@ static int add_row(struct row_table *t, const struct report_row *row, uint32_t r
 
 typedef int (*report_row_cb)(void *arg, struct report_row *row, struct error *e);
 
+/* Returns a report row with a ledger entry's currency, user and event, and no amounts. */
 static struct report_row row_for_entry(const struct ledger_entry *entry)
 {
     return (struct report_row){ .fields = { [REPORT_CURRENCY] = entry->currency,
@@ -237,12 +239,15 @@ static uint32_t minute_of(uint64_t time_ms)
     return time_ms / MINUTE_MS < UINT32_MAX ? (uint32_t)(time_ms / MINUTE_MS) : UINT32_MAX;
 }
 
+/* Adds a row to the totals of the block summary `arg`. */
 static int add_to_block(void *arg, struct report_row *row, struct error *e)
 {
     struct block_summary *block = arg;
     return add_row(&block->totals, row, BLOCK_ROWS_MAX, e);
 }
 
+/* Adds a ledger entry to its block's time range and totals. If that fails, the block keeps no
+ * totals. */
 static void summarize_entry(struct block_summary *block, const struct store *s, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -320,6 +325,7 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
     return add_row(&run->result, row, REPORT_ROWS_MAX, e);
 }
 
+/* Adds one ledger entry to the report, if its time is within the report's period. */
 static int report_entry(struct report_run *run, const struct store *s, uint32_t serial,
                         struct error *e)
 {
@@ -354,6 +360,7 @@ static int report_entries(struct report_run *run, const struct store *s,
     return 0;
 }
 
+/* Adds a block's precomputed totals to one interval of the report. */
 static int report_totals(struct interval_target target, const struct row_table *totals,
                          struct error *e)
 {

@@ -109,6 +109,7 @@ struct word_writer {
     bool in_word;
 };
 
+/* Writes the space that starts a new word, unless a word is in progress. */
 static void continue_word(struct word_writer *w)
 {
     if (!w->in_word) {
@@ -122,6 +123,8 @@ static bool is_letter_or_digit(int c)
     return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9');
 }
 
+/* Writes a letter or digit in lower case. Apostrophes are dropped, and any other character ends the
+ * word. */
 static void put_ascii(struct word_writer *w, int c)
 {
     if (is_letter_or_digit(c)) {
@@ -178,6 +181,7 @@ static void put_decomposed(struct word_writer *w, int32_t c)
     }
 }
 
+/* Writes a Unicode character with its case folded and its accents removed. */
 static void put_code_point(struct word_writer *w, int32_t c)
 {
     const utf8proc_option_t options = UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |

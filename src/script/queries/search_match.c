@@ -36,6 +36,8 @@ static void set_bits(struct search_signature *sig, uint64_t hash, int count)
     }
 }
 
+/* Sets `bits` bits of a signature (a Bloom filter) for a short sequence of bytes, packed into an
+ * integer. */
 static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits)
 {
     uint64_t hash = bytes * 0x9e3779b97f4a7c15ull;
@@ -60,11 +62,13 @@ static void sign_words(struct search_signature *sig, struct span text)
     }
 }
 
+/* Adds a label that must match as a whole to a signature (a Bloom filter). */
 static void sign_label(struct search_signature *sig, struct span label)
 {
     set_bits(sig, hash64(label.data, label.len), BITS_PER_LABEL);
 }
 
+/* Adds the first ID_PREFIX_BYTES of a folded order ID to a signature, if it has that many. */
 static void sign_id(struct search_signature *sig, struct span folded)
 {
     if (folded.len > ID_PREFIX_BYTES) {
@@ -72,6 +76,7 @@ static void sign_id(struct search_signature *sig, struct span folded)
     }
 }
 
+/* Adds an event number to a signature (a Bloom filter). */
 static void sign_event(struct search_signature *sig, uint32_t event)
 {
     set_bits(sig, hash_mix(event, 0), BITS_PER_LABEL);
@@ -106,6 +111,7 @@ struct search_signature search_document_sign(const struct search_document *d, co
 
 /* ---- Documents ---- */
 
+/* Appends text as one line, folded for searching, unless it is empty. */
 static void add_line(struct buf *lines, struct span text)
 {
     if (text.len > 0) {
@@ -114,6 +120,7 @@ static void add_line(struct buf *lines, struct span text)
     }
 }
 
+/* Adds the digits of a phone number to an order's searchable text. */
 static void add_phone(struct search_document *d, struct span phone)
 {
     if (phone.len > 0) {
@@ -132,6 +139,7 @@ static void add_seat(struct search_document *d, struct span label)
     }
 }
 
+/* Adds a place's label and alias, or its area's name, to an order's searchable text. */
 static void add_place(struct search_document *d, const struct store *s, const struct place *p)
 {
     const struct event *ev = store_event_number(s, p->event);
@@ -282,6 +290,7 @@ static size_t phone_bytes(struct span text)
     return digits_at_end >= PHONE_DIGITS_MIN ? end : 0;
 }
 
+/* Returns the length of the first search term, which ends at white space or a comma. */
 static size_t term_bytes(struct span text)
 {
     size_t end = 0;
@@ -400,6 +409,8 @@ static bool has_phone(const struct search_document *d, struct span digits)
     return false;
 }
 
+/* Returns true if a search term matches an order's words, one of its labels, the start of its ID or
+ * a phone number. */
 static bool term_matches(const struct search_term *t, const struct search_document *d)
 {
     struct span folded = buf_span(&t->folded), digits = buf_span(&t->digits);

@@ -25,6 +25,7 @@ struct vm *script_vm(lua_State *L)
     return (struct vm *)(void *)sandbox_of(L); /* The sandbox is the first member of struct vm. */
 }
 
+/* Supplies 64 random bits for the sandbox's math.random. */
 static int random_word(lua_State *L, uint64_t *out)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -32,6 +33,7 @@ static int random_word(lua_State *L, uint64_t *out)
     return 0;
 }
 
+/* Makes the field `name` of the table at index `table` a global of the same name. */
 static void set_global_from(lua_State *L, int table, const char *name)
 {
     lua_getfield(L, table, name);

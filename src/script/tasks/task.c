@@ -23,6 +23,7 @@ static const char *const state_names[] = { "ready",    "running", "calling",
 
 const char *task_state_name(int state) { return state_names[state]; }
 
+/* Appends a task to the run queue. */
 static void make_ready(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
@@ -131,6 +132,8 @@ static void note_error(struct vm *vm, const struct error *e)
     }
 }
 
+/* Reports a task's result to its client or owner, with a plugin's secrets removed from the error,
+ * and drops the task. */
 static void finish_task(struct task *t, int status, const struct error *e, struct span traceback)
 {
     struct error redacted;
@@ -175,6 +178,7 @@ static void report_exit(struct task *t)
     }
 }
 
+/* Ends a task with an error and no traceback. */
 static void finish_error(struct task *t, struct error *e)
 {
     finish_task(t, 1, e, span_make("", 0));
@@ -241,6 +245,8 @@ static void use_script_location(lua_State *co, const char *raised, struct error 
     }
 }
 
+/* Converts the error value on top of a task's stack to `e`. A table with a `code` keeps its code,
+ * message and hint. */
 static void describe_raised(struct task *t, struct error *e)
 {
     lua_State *co = t->co;
@@ -268,6 +274,7 @@ static void describe_raised(struct task *t, struct error *e)
     lua_pop(L, 1);
 }
 
+/* Returns the traceback of the coroutine in argument 1. It runs in a protected call. */
 static int make_traceback(lua_State *L)
 {
     luaL_traceback(L, lua_touserdata(L, 1), NULL, 0);
@@ -296,6 +303,7 @@ static void trim_traceback(const char *text, struct buf *out)
     buf_put_str(out, main ? "in main chunk" : "");
 }
 
+/* Ends a task that has raised an error. There is a traceback unless the error is a table. */
 static void finish_raised(struct task *t)
 {
     struct error e;
@@ -404,6 +412,7 @@ static bool must_wait(const struct task *t)
     return vm->cpu_paid_ns > vm->scripts->env->ops->mono_ns(vm->scripts->env) + credit;
 }
 
+/* Queues a task until its plugin has CPU time again. */
 static void throttle(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
@@ -431,6 +440,7 @@ struct env_timer *task_unthrottle_timer(struct scripts *s)
     return s->env->ops->timer_new(s->env, unthrottle_tasks, s);
 }
 
+/* Resumes a task for one time slice, or ends it if it was killed or could not start. */
 static void run_slice(struct task *t)
 {
     struct vm *vm = t->vm;
@@ -472,6 +482,7 @@ void task_start_now(struct task *t)
     }
 }
 
+/* Calls the halt callback once no task is left. */
 static void halted_if_done(struct scripts *s)
 {
     void (*cb)(void *arg) = s->halted;
