@@ -29,19 +29,18 @@ void guest_new(struct env *env, struct guest *out)
     derive_customer_id(out);
 }
 
-bool guest_read(struct span token, struct guest *out)
+bool guest_read(struct span secret, struct span token, struct guest *out)
 {
-    bool ok = token.len == GUEST_TOKEN_DIGITS;
-    for (size_t i = 0; ok && i < token.len; i++) {
-        char c = token.data[i];
-        ok = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-        out->token[i] = c;
+    if (token.len != GUEST_TOKEN_DIGITS) {
+        return false;
     }
-    if (ok) {
-        out->token[GUEST_TOKEN_DIGITS] = 0;
-        derive_customer_id(out);
+    memcpy(out->token, token.data, token.len);
+    out->token[GUEST_TOKEN_DIGITS] = 0;
+    if (strspn(out->token, "0123456789abcdef") < GUEST_TOKEN_DIGITS) {
+        return guest_key_verify(secret, token, out->customer);
     }
-    return ok;
+    derive_customer_id(out);
+    return true;
 }
 
 /* Finds the next cookie that starts with `name`, which includes the equals sign, and advances
@@ -65,24 +64,26 @@ static bool next_cookie(struct span *cookies, const char *name, struct span *val
     return false;
 }
 
-bool guest_of_cookies(struct span cookies, struct guest *out)
+bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out)
 {
     struct span token;
     while (next_cookie(&cookies, GUEST_COOKIE "=", &token)) {
-        if (guest_read(token, out)) {
+        if (guest_read(secret, token, out)) {
             return true;
         }
     }
     return false;
 }
 
-size_t guest_earlier_of_cookies(struct span cookies, struct guest out[EARLIER_GUESTS_MAX])
+size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
+                                struct guest out[EARLIER_GUESTS_MAX])
 {
     struct span tokens = SPAN_EMPTY;
     size_t count = 0;
     (void)next_cookie(&cookies, EARLIER_GUESTS_COOKIE "=", &tokens);
-    for (size_t at = 0; count < EARLIER_GUESTS_MAX && at + GUEST_TOKEN_DIGITS <= tokens.len &&
-                        guest_read(span_make(tokens.data + at, GUEST_TOKEN_DIGITS), &out[count]);
+    for (size_t at = 0;
+         count < EARLIER_GUESTS_MAX && at + GUEST_TOKEN_DIGITS <= tokens.len &&
+         guest_read(secret, span_make(tokens.data + at, GUEST_TOKEN_DIGITS), &out[count]);
          at += GUEST_TOKEN_DIGITS + 1) {
         count++;
     }

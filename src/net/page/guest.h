@@ -2,7 +2,8 @@
  *
  * A guest is identified by a secret token in a cookie. The customer ID is derived from the token's
  * hash. Every node can therefore recognize the guest without a shared secret, and seeing the
- * customer ID in an order is not enough to impersonate the guest. */
+ * customer ID in an order is not enough to impersonate the guest. A key that the cluster has signed
+ * (base/guest_key.h) is also accepted as a token. The argument `secret` verifies such keys. */
 #ifndef USHER_NET_GUEST_H
 #define USHER_NET_GUEST_H
 
@@ -10,9 +11,10 @@
 
 #include "base/buf.h"
 #include "base/env.h"
+#include "base/guest_key.h"
 
 #define GUEST_COOKIE       "usher_guest"
-#define GUEST_TOKEN_DIGITS 40
+#define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
 /* A browser becomes another guest when it opens a buyer's link or leaves an embedded shop to pay.
  * This cookie keeps the tokens of the guests that it was before, separated by dots. */
@@ -21,16 +23,17 @@
 
 struct guest {
     char token[GUEST_TOKEN_DIGITS + 1]; /* The secret token. */
-    char customer[6 + 32 + 1];          /* "guest-" followed by 32 hexadecimal digits. */
+    char customer[GUEST_CUSTOMER_BYTES + 1];
 };
 
 void guest_new(struct env *env, struct guest *out);
 /* Fills `out` from a token. Returns false if the token is malformed. */
-bool guest_read(struct span token, struct guest *out);
+bool guest_read(struct span secret, struct span token, struct guest *out);
 /* Reads the guest from the value of a Cookie header. Returns false if it has no valid guest
  * cookie. */
-bool guest_of_cookies(struct span cookies, struct guest *out);
+bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out);
 /* Reads EARLIER_GUESTS_COOKIE from the value of a Cookie header. Returns the number of guests. */
-size_t guest_earlier_of_cookies(struct span cookies, struct guest out[EARLIER_GUESTS_MAX]);
+size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
+                                struct guest out[EARLIER_GUESTS_MAX]);
 
 #endif

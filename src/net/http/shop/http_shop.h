@@ -46,6 +46,8 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns whether `allowed` lists every parameter of the query. Otherwise responds with an error.
  */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
+/* Returns the secret that signs guest keys. It is empty below feature level 3. */
+struct span shop_key_secret(const struct http_exchange *x);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
 /* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */

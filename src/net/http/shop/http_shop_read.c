@@ -357,7 +357,8 @@ void shop_set_key(struct http_exchange *x)
     }
     json_scan_init(&s, body);
     bool ok = next_token_is(&s, JSON_OBJECT) && next_token_is(&s, JSON_KEY) &&
-              span_is(s.text, "key") && next_token_is(&s, JSON_STRING) && guest_read(s.text, &g);
+              span_is(s.text, "key") && next_token_is(&s, JSON_STRING) &&
+              guest_read(shop_key_secret(x), s.text, &g);
     json_scan_free(&s);
     add_no_referrer(x);
     if (ok) {

@@ -6,6 +6,8 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "base/ticket_cipher.h"
+#include "cluster/cluster.h"
 #include "net/http/reading/named_arguments.h"
 
 /* One year, so that a buyer keeps access to a ticket bought long in advance. */
@@ -17,6 +19,12 @@ bool shop_is_open(const struct http *h)
 {
     int state = h->o.web != NULL ? (int)h->o.web->shop.state : SHOP_UNSAID;
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
+}
+
+struct span shop_key_secret(const struct http_exchange *x)
+{
+    struct cluster *c = service_cluster(x->conn->server->o.service);
+    return c != NULL ? store_record(cluster_store(c), span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
 }
 
 /* Adds a Set-Cookie header. If the page is in another site's frame, browsers keep only a
@@ -79,7 +87,7 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
     for (size_t i = 0; (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
-        if (guest_of_cookies(cookies, out)) {
+        if (guest_of_cookies(shop_key_secret(x), cookies, out)) {
             return true;
         }
     }
@@ -144,7 +152,8 @@ bool shop_begin(struct http_exchange *x)
     for (size_t i = 0; x->shop->had_cookie && x->shop->earlier_count == 0 &&
                        (cookies = http_request_field(&x->in, "cookie", i)).data != NULL;
          i++) {
-        x->shop->earlier_count = guest_earlier_of_cookies(cookies, x->shop->earlier);
+        x->shop->earlier_count =
+            guest_earlier_of_cookies(shop_key_secret(x), cookies, x->shop->earlier);
     }
     proxy_client(x, x->shop->address);
     return true;

@@ -2,6 +2,7 @@
  * the fields look in Lua. */
 #include <lauxlib.h>
 
+#include "base/guest_key.h"
 #include "base/text.h"
 #include "policy/objects/orders/field_values.h"
 #include "policy/objects/orders/order_tickets.h"
@@ -236,12 +237,20 @@ static int tx_set_answers(lua_State *L)
     return 1;
 }
 
+/* tx:guest_key(customer) returns a signed key for a guest, or nil for any other customer. */
+static int tx_guest_key(lua_State *L)
+{
+    char key[GUEST_KEY_BYTES + 1];
+    object_check_tx(L);
+    struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
+    bool is_guest = guest_key_sign(secret, vm_check_span(L, 2, "the customer"), key);
+    lua_pushstring(L, is_guest ? key : NULL);
+    return 1;
+}
+
 const luaL_Reg tx_field_methods[] = {
-    { "order_field", tx_order_field },
-    { "set_order_field", tx_set_order_field },
-    { "set_contact", tx_set_contact },
-    { "set_answers", tx_set_answers },
-    { "ticket", tx_ticket },
-    { "reissue", tx_reissue },
-    { NULL, NULL },
+    { "order_field", tx_order_field }, { "set_order_field", tx_set_order_field },
+    { "set_contact", tx_set_contact }, { "set_answers", tx_set_answers },
+    { "ticket", tx_ticket },           { "reissue", tx_reissue },
+    { "guest_key", tx_guest_key },     { NULL, NULL },
 };

@@ -1,0 +1,69 @@
+/* A key encodes 30 bytes: the 16 bytes of the customer ID, and the first 14 of its HMAC-SHA256. */
+#include "base/guest_key.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <string.h>
+
+#define PREFIX       "guest-"
+#define PREFIX_BYTES (sizeof PREFIX - 1)
+#define ID_BYTES     16
+#define RAW_BYTES    30
+
+static const char hex_digits[] = "0123456789abcdef";
+
+/* Replaces the two characters of `from` with those of `to` throughout a key. */
+static void translate(char *key, const char *from, const char *to)
+{
+    for (size_t i = 0; i < GUEST_KEY_BYTES; i++) {
+        if (key[i] == from[0] || key[i] == from[1]) {
+            key[i] = to[key[i] == from[1]];
+        }
+    }
+}
+
+bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
+{
+    unsigned char raw[ID_BYTES + EVP_MAX_MD_SIZE] = { 0 };
+    if (secret.len == 0 || customer.len != GUEST_CUSTOMER_BYTES ||
+        memcmp(customer.data, PREFIX, PREFIX_BYTES) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < GUEST_CUSTOMER_BYTES - PREFIX_BYTES; i++) {
+        const char *digit = memchr(hex_digits, customer.data[PREFIX_BYTES + i], 16);
+        if (digit == NULL) {
+            return false;
+        }
+        raw[i / 2] = (unsigned char)(raw[i / 2] * 16 + (digit - hex_digits));
+    }
+    if (HMAC(EVP_sha256(), secret.data, (int)secret.len, (const unsigned char *)customer.data,
+             customer.len, raw + ID_BYTES, NULL) == NULL) {
+        return false;
+    }
+    (void)EVP_EncodeBlock((unsigned char *)key, raw, RAW_BYTES);
+    translate(key, "+/", "-_");
+    return true;
+}
+
+bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1])
+{
+    char text[GUEST_KEY_BYTES + 1];
+    unsigned char raw[RAW_BYTES];
+    if (key.len != GUEST_KEY_BYTES) {
+        return false;
+    }
+    memcpy(text, key.data, key.len);
+    translate(text, "-_", "+/");
+    if (EVP_DecodeBlock(raw, (const unsigned char *)text, GUEST_KEY_BYTES) != RAW_BYTES) {
+        return false;
+    }
+    memcpy(customer, PREFIX, PREFIX_BYTES);
+    for (size_t i = 0; i < ID_BYTES; i++) {
+        customer[PREFIX_BYTES + 2 * i] = hex_digits[raw[i] >> 4];
+        customer[PREFIX_BYTES + 2 * i + 1] = hex_digits[raw[i] & 15];
+    }
+    customer[GUEST_CUSTOMER_BYTES] = 0;
+    return guest_key_sign(secret, span_of(customer), text) &&
+           CRYPTO_memcmp(text, key.data, GUEST_KEY_BYTES) == 0;
+}
