@@ -11,12 +11,13 @@ return {
     ---@type table<string, true>
     granted = set_of [[
         attempt best chart chart_plan charts code_applied codes count each_order enqueue event events judge ledger near
-        order orders random raw rulesets seats_view single ticket tickets used within
+        order order_field orders random raw rulesets seats_view single ticket tickets used within
     ]],
     --- A plugin has these methods if it lists them in `needs.tx`.
     ---@type table<string, true>
     declared = set_of [[
         amend block chart_put chart_remove confirm emit event_put event_rechart event_remove event_set extend finish
-        forget give order_drop pay refund reissue reseat set_answers set_contact split swap take unblock
+        forget give guest_key order_drop pay refund reissue reseat set_answers set_contact split swap take unblock
+        waive
     ]],
 }

@@ -35,11 +35,11 @@ struct refundable {
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
 /* Adds a cancellation to the order's `refunds`. The refund is what has been paid beyond the new
- * price, less the non-refundable charges of the cancelled places unless `refund_fees` is set.
- * `removed` lists those places, or is NULL if all were cancelled. Returns the change in the charges
- * that the venue keeps. [-0, +0] */
+ * price, less the non-refundable charges of the cancelled places unless `refund_fees` is set,
+ * and less up to `keep` more. `removed` lists those places, or is NULL if all were cancelled.
+ * Returns the change in the charges that the venue keeps. [-0, +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
-                             const struct places *removed, bool refund_fees);
+                             const struct places *removed, bool refund_fees, int64_t keep);
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 

@@ -267,23 +267,15 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
-void money_divide(lua_State *L, struct span id, struct span part)
+void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
     struct store *s = vm_store(L);
-    const struct order *o = order_in_ledger(s, id);
-    if (o == NULL) {
-        return;
-    }
     int top = lua_gettop(L);
-    struct effect sale = money_effect(L, part, LEDGER_SALE);
-    sale.elsewhere = order_account(s, o).elsewhere;
-    money_record_sale(L, id, 0);
-    do_effect(L, &sale);
-    int64_t left = smaller(surplus_of(s, id), store_order(s, part)->price);
+    int64_t left = smaller(surplus_of(s, id), most);
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
     for (uint32_t i = 0; i < shares->count && left > 0; i++) {
         struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
-        f.id2 = part;
+        f.id2 = to;
         f.number = shares->list[i].payment;
         f.price = smaller(left, shares->list[i].share.paid);
         if (f.price > 0) {
@@ -294,4 +286,18 @@ void money_divide(lua_State *L, struct span id, struct span part)
         }
     }
     lua_settop(L, top);
+}
+
+void money_divide(lua_State *L, struct span id, struct span part)
+{
+    struct store *s = vm_store(L);
+    const struct order *o = order_in_ledger(s, id);
+    if (o == NULL) {
+        return;
+    }
+    struct effect sale = money_effect(L, part, LEDGER_SALE);
+    sale.elsewhere = order_account(s, o).elsewhere;
+    money_record_sale(L, id, 0);
+    do_effect(L, &sale);
+    money_transfer_surplus(L, id, part, store_order(s, part)->price);
 }

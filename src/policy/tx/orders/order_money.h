@@ -43,6 +43,8 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
 /* Records the order's changed tickets and price. `kept` is the amount of non-refundable charges
  * that a cancellation retains, or is negative to give up those of earlier cancellations. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
+/* Transfers what the order has paid beyond its price, up to `most`, to the order `to`. */
+void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the money between an order and the order `part` that was split off it. The original order
  * keeps as much as it costs. */
 void money_divide(lua_State *L, struct span id, struct span part);

@@ -88,7 +88,7 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
 }
 
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
-                             const struct places *removed, bool refund_fees)
+                             const struct places *removed, bool refund_fees, int64_t keep)
 {
     const struct order *o = store_order(vm_store(L), id);
     int64_t waived = refund_fees ? before->account.kept : 0;
@@ -97,7 +97,8 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
         return -waived;
     }
     int64_t kept = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
-    kept = refund_fees || kept < 0 ? 0 : kept < surplus ? kept : surplus;
+    kept = (refund_fees || kept < 0 ? 0 : kept) + keep;
+    kept = kept < surplus ? kept : surplus;
     int64_t refund = surplus - kept;
     int top = lua_gettop(L);
     struct order_row row = { .number = { [REFUND_AT] = (int64_t)vm_of(L)->now_ms,

@@ -1,4 +1,4 @@
-/* Implements tx:pay, tx:refund, tx:ledger and tx:ledger_page. */
+/* Implements tx:pay, tx:refund, tx:waive, tx:ledger and tx:ledger_page. */
 #include <lauxlib.h>
 
 #include "policy/response/response_json.h"
@@ -355,8 +355,43 @@ static int tx_ledger_page(lua_State *L)
     return serial != 0 ? 2 : 1;
 }
 
+/* tx:waive(order, amount[, to]) gives up some of what the order's cancellations have kept, and
+ * returns how much. The money pays the balance of the order `to`, and the rest is owed back. */
+static int do_waive(lua_State *L)
+{
+    struct store *s = vm_store(L);
+    object_check_tx(L);
+    lua_settop(L, 4);
+    money_need_ledger(L);
+    int64_t kept = order_account(s, object_order(L, 2)).kept;
+    int64_t amount = vm_check_integer(L, 3, "the amount");
+    if (amount < 0) {
+        vm_rejectf(L, ERR_BADARG, "the amount must not be negative");
+    }
+    struct span id = check_order_id(L);
+    amount = amount < kept ? amount : kept;
+    begin_change(L, id);
+    money_record_sale(L, id, -amount);
+    if (!lua_isnil(L, 4)) {
+        const struct order *to = object_order(L, 4);
+        struct ledger_account account = order_account(s, to);
+        int64_t balance = order_balance(to, &account);
+        vm_push_span(L, order_id(to));
+        begin_change(L, vm_to_span(L, 5));
+        money_transfer_surplus(L, id, vm_to_span(L, 5), balance);
+    }
+    money_refund_surplus(L, id, true);
+    lua_pushinteger(L, amount);
+    return 1;
+}
+
+static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
+
 const luaL_Reg tx_ledger_methods[] = {
-    { "pay", tx_pay },       { "refund", tx_refund },
-    { "ledger", tx_ledger }, { "ledger_page", tx_ledger_page },
+    { "waive", tx_waive },
+    { "pay", tx_pay },
+    { "refund", tx_refund },
+    { "ledger", tx_ledger },
+    { "ledger_page", tx_ledger_page },
     { NULL, NULL },
 };

@@ -142,19 +142,28 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
 
 struct finish_options {
     bool refund_fees, owed, force;
+    int64_t keep;
 };
 
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
-    static const char *const names[] = { "refund_fees", "owed", "force", NULL };
+    static const char *const names[] = { "refund_fees", "owed", "force", "keep", NULL };
     struct finish_options options = { 0 };
     bool *const flags[] = { &options.refund_fees, &options.owed, &options.force };
     if (!lua_isnil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
-            *flags[i] = lua_toboolean(L, -1);
+            if (i < 3) {
+                *flags[i] = lua_toboolean(L, -1);
+            } else {
+                money_need_ledger(L);
+                options.keep = vm_check_integer(L, -1, "keep");
+            }
         }
+    }
+    if (options.keep < 0 || options.keep > PRICE_MAX) {
+        vm_rejectf(L, ERR_BADARG, "keep must be between 0 and %lld", PRICE_MAX);
     }
     return options;
 }
@@ -171,8 +180,8 @@ static void reprice_after_finish(lua_State *L, struct span id, struct places *be
     }
 }
 
-/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=, force=}]]) ends
- * the order, or removes only `seats` from it, and returns the order. */
+/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=, force=,
+ * keep=}]]) ends the order, or removes only `seats` from it, and returns the order. */
 static int do_finish(lua_State *L)
 {
     object_check_tx(L);
@@ -205,7 +214,8 @@ static int do_finish(lua_State *L)
         reprice_after_finish(L, id, before, price, adjustment);
         removed = lost_places(L, id, before);
     }
-    money_record_sale(L, id, purchase_save_refund(L, id, &value, p, options.refund_fees));
+    money_record_sale(L, id,
+                      purchase_save_refund(L, id, &value, p, options.refund_fees, options.keep));
     (void)push_order(L, id);
     if (options.force) {
         hooks_run_without_veto(L, hook_for_status(how), lua_gettop(L), removed);
