@@ -32,6 +32,8 @@ local M = {}
 ---@field done? Label The confirmation. A `message` in the command's response replaces it.
 ---@field show? fun(tx: Tx, event: Event, order?: Order): boolean Returns whether a page shows the form. It does not
 --- restrict who can call the command.
+---@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the parts of the form that depend on the
+--- state: `text`, and `choices`, which maps an argument to a list of `{ value =, label = }`.
 
 -- Returns the value of the argument `name` in a request, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
@@ -94,16 +96,21 @@ local function field_for(definition, label, event, order)
 end
 
 -- Returns the form for one command. The page supplies the order and the first event argument, and the guest the others.
-local function form_for(declaration, definition, event, order)
+local function form_for(tx, declaration, definition, event, order)
     local form, allowed = declaration.form, {}
+    local details = form.details and form.details(tx, event, order) or {}
     for _, name in ipairs(definition.guest.args) do allowed[name] = true end
     local out = { route = definition.guest.route, title = form.title or definition.summary ~= "" and definition.summary
-        or definition.name, text = form.text, button = form.button, done = form.done,
+        or definition.name, text = details.text or form.text, button = form.button, done = form.done,
         contact = definition.guest.contact, values = {}, fields = json.list {} }
     local has_event = false
     for _, one in ipairs(definition.args) do
         if one.name == declaration.order then
             out.values[one.name] = order.id
+        elseif allowed[one.name] and (details.choices or {})[one.name] then
+            local field = field_for(one, (form.labels or {})[one.name], event, order)
+            field.type, field.choices = "choice", details.choices[one.name]
+            table.insert(out.fields, field)
         elseif allowed[one.name] and one.type == "event" and not has_event then
             out.values[one.name], has_event = event.id, true
         elseif allowed[one.name] then
@@ -129,7 +136,7 @@ function M.forms(tx, event, order)
     for _, one in ipairs(tx:guest_forms()) do
         local show = one.guest.form.show
         if belongs_on(one.guest, order) and (not show or show(tx, event, order)) then
-            out[#out + 1] = form_for(one.guest, one.definition, event, order)
+            out[#out + 1] = form_for(tx, one.guest, one.definition, event, order)
         end
     end
     return out

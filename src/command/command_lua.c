@@ -383,7 +383,8 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
 /* Validates `guest.form`, which stays in Lua for lua/engine/guests.lua. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
-    static const char *const keys[] = { "title", "text", "button", "done", "labels", "show", NULL };
+    static const char *const keys[] = { "title",  "text", "button",  "done",
+                                        "labels", "show", "details", NULL };
     int type = lua_getfield(L, guest, "form"), form = lua_gettop(L);
     if (type != LUA_TNIL &&
         (type != LUA_TTABLE || def->read != READ_NONE || def->guest->route == NULL)) {
@@ -394,9 +395,12 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
         check_keys(L, form, keys, 0, "guest.form: ");
         check_form_texts(L, form, def->guest);
         def->guest->has_form = true;
-        type = lua_getfield(L, form, "show");
-        if (type != LUA_TNIL && type != LUA_TFUNCTION) {
-            luaL_error(L, "guest.form: 'show' must be a function");
+        static const char *const functions[] = { "show", "details" };
+        for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
+            type = lua_getfield(L, form, functions[i]);
+            if (type != LUA_TNIL && type != LUA_TFUNCTION) {
+                luaL_error(L, "guest.form: '%s' must be a function", functions[i]);
+            }
         }
     }
     lua_settop(L, form - 1);
