@@ -1,0 +1,59 @@
+--- Writes the calendar file of an order (RFC 5545).
+local time = require "usher.time"
+
+local LINE_BYTES_MAX = 75
+
+--- Escapes a TEXT value. Control characters other than line breaks are not allowed in it.
+local function escape(text)
+    return (text:gsub("[\\;,]", "\\%0"):gsub("\r\n?", "\n"):gsub("\n", "\\n"):gsub("%c", " "))
+end
+
+--- Folds a long line, without splitting a character.
+local function fold(line)
+    local parts = {}
+    while #line > LINE_BYTES_MAX do
+        local cut = utf8.offset(line, 0, LINE_BYTES_MAX + 1)
+        parts[#parts + 1], line = line:sub(1, cut - 1), " " .. line:sub(cut)
+    end
+    parts[#parts + 1] = line
+    return table.concat(parts, "\r\n")
+end
+
+local function utc(ms)
+    local date = time.date(ms)
+    return ("%sT%sZ"):format(date.date:gsub("-", ""), (date.time:gsub(":", "")))
+end
+
+---@class CalendarEntry
+---@field uid string The same in every mail about this order and event, so that a calendar replaces the entry.
+---@field revision integer
+---@field starts_at integer
+---@field minutes? integer
+---@field title string
+---@field place? string
+---@field description string
+
+--- Returns the file's text.
+---@param entries CalendarEntry[]
+---@param now_ms integer
+---@return string
+return function(entries, now_ms)
+    local lines = { "BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:-//Usher//Tickets//EN" }
+    local function add(name, value)
+        if value then lines[#lines + 1] = fold(name .. ":" .. value) end
+    end
+    for _, entry in ipairs(entries) do
+        add("BEGIN", "VEVENT")
+        add("UID", escape(entry.uid))
+        add("DTSTAMP", utc(now_ms))
+        add("SEQUENCE", math.min(entry.revision, 0x7fffffff))
+        add("DTSTART", utc(entry.starts_at))
+        add("DURATION", entry.minutes and ("PT%dM"):format(entry.minutes))
+        add("SUMMARY", escape(entry.title))
+        add("LOCATION", entry.place and escape(entry.place))
+        add("DESCRIPTION", escape(entry.description))
+        add("END", "VEVENT")
+    end
+    add("END", "VCALENDAR")
+    return table.concat(lines, "\r\n") .. "\r\n"
+end

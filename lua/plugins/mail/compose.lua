@@ -1,0 +1,173 @@
+--- Builds a mail in the buyer's language. The text and the HTML are rendered from the same view, so they agree.
+local calendar = require "calendar"
+local html = require "usher.html"
+local money = require "usher.money"
+local qr = require "usher.qr"
+local templates = require "templates"
+local time = require "usher.time"
+local url = require "usher.url"
+
+local WORDS = { en = require "words.en", de = require "words.de", es = require "words.es", fr = require "words.fr" }
+local IMAGES_MAX = 100 -- Further tickets have only their code as text, because relays limit a message's size.
+
+--- Returns the venue's own texts by language. Raises an error that names the first invalid entry.
+local function own_texts(settings)
+    local texts = settings.texts or {}
+    if type(texts) ~= "table" then error("the setting `texts` must be a JSON object", 0) end
+    for language, words in pairs(texts) do
+        if type(words) ~= "table" then error(("the setting `texts`: %s must be an object"):format(language), 0) end
+        for key, text in pairs(words) do
+            if type(text) ~= "string" or not (WORDS.en[key] or tostring(key):find "^type_") then
+                error(("the setting `texts`: %s.%s is unknown, or is not a string"):format(language, key), 0)
+            end
+        end
+    end
+    return texts
+end
+
+--- Chooses the language for a buyer's language tag. Returns it, and a function that translates a key and fills in its
+--- `{placeholders}`. That function returns nil for an unknown key.
+local function translator(tag, settings)
+    local texts, language = own_texts(settings), (tag or ""):lower():match "^%a*"
+    if not (WORDS[language] or texts[language]) then language = settings.language end
+    local own, shipped = texts[language] or {}, WORDS[language] or WORDS[settings.language]
+    return language, function(key, values)
+        local text = own[key] or shipped[key]
+        return text and (text:gsub("{([%w_]+)}", values or {}))
+    end
+end
+
+--- Returns the item at `position` of a comma-separated list.
+local function list_item(list, position) return list:match(("[^,]*,"):rep(position - 1) .. "%s*([^,]*)") end
+
+--- Formats a time as the clocks at the event show it.
+---@param event MailEvent
+local function format_time(translate, ms, event)
+    local date = event.zone and time.date(ms, event.zone) or time.date(ms + (event.utc_offset_ms or 0))
+    return translate("date", { weekday = list_item(translate "weekdays", date.weekday), day = date.day,
+        month = list_item(translate "months", date.month), year = date.year,
+        time = date.time:sub(1, 5) .. ((event.zone or event.utc_offset_ms) and "" or " UTC") })
+end
+
+local function format_amount(translate, amount, currency)
+    return (money.format(amount, currency):gsub("%.", { ["."] = translate "decimal_mark" }))
+end
+
+local function title_of(translate, event) return event.title or translate("event", { event = event.id }) end
+
+--- Returns the view of one event: its title, its details and its tickets. It adds the QR codes to `attachments`.
+---@param event MailEvent
+local function event_section(translate, event, site, attachments)
+    local section = { title = title_of(translate, event), lines = {}, tickets = {}, heading = false }
+    local lines = section.lines
+    lines[#lines + 1] = event.starts_at and format_time(translate, event.starts_at, event)
+    lines[#lines + 1] = event.place
+    lines[#lines + 1] = event.seats and translate("seats", { seats = table.concat(event.seats, ", ") })
+    for i, ticket in ipairs(event.tickets or {}) do
+        local parts, id = { ticket.section }, #attachments < IMAGES_MAX and "ticket-" .. #attachments + 1
+        parts[#parts + 1] = ticket.seat
+        parts[#parts + 1] = ticket.type and (translate("type_" .. ticket.type) or ticket.type)
+        section.tickets[i] = { label = table.concat(parts, " · "), code = ticket.code, image = id and "cid:" .. id,
+            alt = translate("qr_code", { seat = ticket.seat }) }
+        if id then
+            table.insert(attachments, { name = id .. ".png", type = "image/png", id = id,
+                body = qr.png(site and site .. "/t/" .. ticket.code or ticket.code) })
+        end
+    end
+    return section
+end
+
+--- Returns the sentences about money.
+---@param facts MailFacts
+local function amount_lines(translate, facts)
+    local job, lines = facts.job, {}
+    local function add(key, amount, currency)
+        lines[#lines + 1] = translate(key, { amount = format_amount(translate, amount, currency) })
+    end
+    if job.gone and job.amount then add("refund_due", job.amount, job.currency) end
+    if #facts.events > 0 and facts.price > 0 then add("total", facts.price, facts.currency) end
+    if #facts.events > 0 and facts.balance > 0 and job.kind ~= "offer" then
+        add("balance", facts.balance, facts.currency)
+    end
+    return lines
+end
+
+--- Returns the calendar file for the events that have tickets and a start time, or nil if there are none.
+---@param facts MailFacts
+local function calendar_file(translate, facts, now_ms)
+    local entries = {}
+    for _, event in ipairs(facts.events) do
+        if event.tickets and event.starts_at then
+            local seats = {}
+            for i, ticket in ipairs(event.tickets) do seats[i] = ticket.seat end
+            entries[#entries + 1] = { uid = ("usher-%s-%s"):format(facts.job.order, event.id),
+                revision = facts.revision, starts_at = event.starts_at, minutes = event.minutes, place = event.place,
+                title = title_of(translate, event),
+                description = translate("seats", { seats = table.concat(seats, ", ") }) }
+        end
+    end
+    return entries[1] and { name = "event.ics", type = "text/calendar; charset=UTF-8",
+        body = calendar(entries, now_ms) }
+end
+
+--- Returns the values for the templates, and the attachments.
+---@param facts MailFacts
+---@param ctx PluginContext
+local function build_view(facts, ctx)
+    local job, site = facts.job, ctx.site and ctx.site:gsub("/$", "")
+    local language, translate = translator(facts.contact.language, ctx.settings)
+    local first, name = (job.gone or {})[1] or facts.events[1], (facts.contact.name or ""):gsub("%c+", " ")
+    local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
+        title = first and title_of(translate, first) or job.order,
+        amount = job.amount and format_amount(translate, job.amount, job.currency),
+        deadline = facts.expires_at and first and format_time(translate, facts.expires_at, first) }
+    local view = { language = language, subject = translate(job.kind .. "_subject", values), sections = {},
+        opening = { translate(name ~= "" and "greeting" or "greeting_without_name", values),
+            translate(job.kind .. "_text", values) },
+        amounts = amount_lines(translate, facts), closing = { (translate("order", values)) } }
+    local attachments = {}
+    for _, events in ipairs { job.gone or {}, facts.events } do
+        for _, event in ipairs(events) do
+            table.insert(view.sections, event_section(translate, event, site, attachments))
+        end
+    end
+    if job.gone and facts.events[1] then view.sections[#job.gone + 1].heading = translate "still_valid" end
+    if site and facts.key and facts.events[1] then
+        view.link = ("%s/orders/%s#%s"):format(site, url.encode(job.order), facts.key)
+        view.link_text = translate(job.kind == "offer" and "offer_link" or "link")
+        table.insert(view.closing, 1, translate "link_warning")
+    end
+    view.closing[#view.closing + 1] = ctx.settings.venue
+    attachments[#attachments + 1] = calendar_file(translate, facts, ctx.now())
+    return view, attachments
+end
+
+local function render_text(view)
+    local paragraphs = { table.unpack(view.opening) }
+    local function add(lines)
+        if lines[1] then paragraphs[#paragraphs + 1] = table.concat(lines, "\n") end
+    end
+    for _, section in ipairs(view.sections) do
+        add { section.heading or nil }
+        add { section.title, table.unpack(section.lines) }
+        local tickets = {}
+        for i, ticket in ipairs(section.tickets) do tickets[i] = ticket.label .. ": " .. ticket.code end
+        add(tickets)
+    end
+    add(view.amounts)
+    add { view.link and view.link_text, view.link }
+    add(view.closing)
+    return table.concat(paragraphs, "\n\n") .. "\n"
+end
+
+--- Returns the argument for `mail`.
+---@param facts MailFacts
+---@param ctx PluginContext
+---@return MailMessage
+return function(facts, ctx)
+    local view, attachments = build_view(facts, ctx)
+    view.content = html.raw(html.template(templates.content)(view))
+    return { to = { name = facts.contact.name, address = facts.contact.email }, reply_to = ctx.settings.reply_to,
+        subject = view.subject, text = render_text(view), attachments = attachments,
+        html = html.template(ctx.settings.layout or templates.layout)(view) }
+end

@@ -1,0 +1,140 @@
+--- Reads everything that a mail shows in one transaction, at the time when the mail is sent.
+local crypto = require "usher.crypto"
+
+local M = {}
+
+local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150 -- These keep a job's data within its limit.
+
+---@class MailEvent
+---@field id string
+---@field title? string
+---@field place? string
+---@field starts_at? integer
+---@field utc_offset_ms? integer
+---@field zone? string
+---@field minutes? integer The event's length.
+---@field seats? string[] The labels of cancelled seats.
+---@field tickets? { code: string, seat: string, row?: string, type?: string }[]
+
+---@class MailFacts
+---@field later_ms? integer The mail is not due yet.
+---@field contact? Contact Absent if no mail should be sent.
+---@field job MailJob
+---@field events MailEvent[] The events for which the order has seats.
+---@field key? string The guest key for the link to the order.
+---@field price integer
+---@field balance integer
+---@field currency? string
+---@field expires_at? integer
+---@field revision integer Grows with each change to the order.
+
+--- Returns the order's e-mail address, or nil.
+---@param order Order
+---@return string?
+function M.address(order)
+    local contact = order.contact
+    return contact and contact.email ~= "" and contact.email or nil
+end
+
+--- Returns a tag that changes when the order is given away or its customer is forgotten.
+---@param order Order
+---@return string
+function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
+
+local function attribute_text(value)
+    if type(value) ~= "string" and type(value) ~= "number" then return nil end
+    value = tostring(value)
+    return value:sub(1, (utf8.offset(value, TEXT_CHARACTERS_MAX + 1) or 0) - 1)
+end
+
+---@param event Event
+---@return MailEvent
+local function describe_event(event)
+    local attributes = event.attributes
+    local minutes = math.tointeger(tonumber(attributes.duration) or 0)
+    return { id = event.id, title = attribute_text(attributes.title), place = attribute_text(attributes.place),
+        starts_at = event.starts_at, utc_offset_ms = event.utc_offset_ms, zone = event.time_zone,
+        minutes = minutes and minutes > 0 and minutes or nil }
+end
+
+--- Groups places by their event, and lists their labels. A very long list is shortened.
+---@param places Place[]
+---@return MailEvent[]
+function M.describe_places(places)
+    local events, by_id = json.list {}, {}
+    for _, place in ipairs(places) do
+        local id = place.event and place.event.id
+        if id and not by_id[id] and #events < GONE_EVENTS_MAX then
+            by_id[id] = describe_event(place.event)
+            events[#events + 1], by_id[id].seats = by_id[id], {}
+        end
+        local seats = by_id[id] and by_id[id].seats
+        if seats then
+            seats[math.min(#seats, GONE_SEATS_MAX) + 1] = #seats >= GONE_SEATS_MAX and "…"
+                or place.area and ("%d × %s"):format(place.count, place.label) or place.label
+        end
+    end
+    return events
+end
+
+--- Groups the order's tickets by their event. With `only`, it omits all other events.
+local function describe_tickets(tx, order, only)
+    local events, by_id = json.list {}, {}
+    for _, ticket in ipairs(order.tickets) do
+        local id = ticket.event
+        if not by_id[id] and (only or id) == id and tx:event(id) then
+            by_id[id] = describe_event(tx:event(id))
+            events[#events + 1], by_id[id].tickets = by_id[id], {}
+        end
+        if by_id[id] then
+            local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
+            table.insert(by_id[id].tickets, { code = ticket.code, seat = ticket.seat, type = ticket.type,
+                section = seat and seat.section ~= "main" and seat.section or nil })
+        end
+    end
+    return events
+end
+
+--- Returns the key for the link to an order. A key opens all of a guest's orders, so there is none if the guest has
+--- also ordered for another address.
+local function link_key(tx, order)
+    local address = M.address(order):lower()
+    local key = tx:guest_key(order.customer)
+    for _, other in ipairs(key and tx:orders { customer = order.customer } or {}) do
+        if (M.address(other) or address):lower() ~= address then return nil end
+    end
+    return key
+end
+
+--- Returns whether a mail still applies. For a reminder of a postponed event, it also returns how long to wait.
+local function applies(tx, job, order)
+    if not order or M.owner(order) ~= job.owner or not M.address(order) then return false end
+    if job.kind == "refund" or job.gone then return true end
+    if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
+    if order.status ~= "booked" then return false end
+    if job.kind ~= "reminder" then return true end
+    local event, settings = tx:event(job.event), tx.plugin.settings
+    if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
+    local wait_ms = event.starts_at - settings.remind_before - tx.now
+    return wait_ms <= 0, wait_ms > 0 and wait_ms or nil
+end
+
+--- Runs the command `mail-content`. The response has ticket codes and a guest key, so no user may call it.
+---@param tx Tx
+---@return MailFacts
+function M.read(tx, req)
+    if tx.user.name ~= "plugin:" .. tx.plugin.name then
+        deny { code = "NOPERM", message = "only the mail plugin can run this command" }
+    end
+    local job = json.decode(req.job)
+    local order = tx:order(job.order)
+    local is_due, later_ms = applies(tx, job, order)
+    if not is_due then return { job = job, later_ms = later_ms } end
+    local events = job.kind == "offer" and M.describe_places(order.seats) or job.kind == "refund" and json.list {}
+        or describe_tickets(tx, order, job.event)
+    if job.event and #events == 0 then return { job = job } end
+    return { job = job, contact = order.contact, events = events, key = link_key(tx, order), price = order.price,
+        balance = order.balance, currency = order.currency, expires_at = order.expires_at, revision = order.index }
+end
+
+return M

@@ -1,0 +1,178 @@
+--- Tests which mails the plugin sends, and what they contain.
+local test = require "usher.test"
+
+local ANN, BOB = "guest-" .. ("a"):rep(32), "guest-" .. ("b"):rep(32)
+local PLAY = { title = "Hamlet", start = "2026-01-10 19:30", zone = "Europe/Berlin", place = "Main hall" }
+
+local function new_house(settings)
+    local house = test.house { policy = "return policy { price = function() return 2500 end }", rows = { "A: ...." },
+        events = { ["1"] = { currency = "EUR", attributes = PLAY } } }
+    house:install(".", settings)
+    return house
+end
+
+local function contact(email, language)
+    return ('{"name":"Ann","email":"%s","language":"%s"}'):format(email or "ann@example.org", language or "en")
+end
+
+--- Books seats as the shop does, and returns the order's ID.
+local function book(house, customer, seats, details)
+    local order = house:grants(("hold 1 %s %s"):format(customer, seats)).order
+    house:grants(("set-order %s --metadata '%s'"):format(order, details or contact()))
+    return house:grants(("confirm %s --method card"):format(order)).order
+end
+
+--- Advances the clock, runs the jobs, and returns the mails that this has sent.
+local function new_mail(house, duration)
+    local before = #house:sent_mail()
+    for _, job in ipairs(house:advance(duration or "1s")) do assert.is_nil(job.error) end
+    return { table.unpack(house:sent_mail(), before + 1) }
+end
+
+local function only_mail(house, duration)
+    local sent = new_mail(house, duration)
+    assert.equal(1, #sent)
+    return sent[1]
+end
+
+local function assert_has(text, part) assert.truthy(text:find(part, 1, true), part .. " is not in\n" .. text) end
+
+describe("the mail plugin", function()
+    it("confirms a booking with one QR code per ticket, a calendar file and a link", function()
+        local house = new_house()
+        local order = book(house, ANN, "A1 A2")
+        local mail = only_mail(house)
+        assert.same({ "ann@example.org", "Your tickets: Hamlet" }, { mail.to, mail.subject })
+        for _, body in ipairs { mail.text, mail.html } do
+            for _, ticket in ipairs(house:grants("tickets " .. order).tickets) do assert_has(body, ticket.code) end
+            assert_has(body, "Saturday, 10 January 2026 at 19:30")
+            assert_has(body, "Total: 50.00 EUR")
+            assert.equal(40, #body:match("/orders/" .. order .. "#([%w_-]+)"))
+        end
+        assert.equal(3, #mail.attachments)
+        assert_has(mail.attachments[3].body, "\r\nDTSTART:20260110T183000Z\r\n")
+    end)
+
+    it("writes in the buyer's language, or else in the venue's", function()
+        local house = new_house { language = "fr" }
+        for i, case in ipairs { { "de-AT", "Samstag, 10. Januar" }, { "es", "25,00 EUR" }, { "fi", "Vos billets" } } do
+            book(house, ANN, "A" .. i, contact(nil, case[1]))
+            assert_has(only_mail(house).html, case[2])
+        end
+    end)
+
+    it("uses the venue's texts and layout, and keeps the mail while they are invalid", function()
+        local house = new_house { texts = { en = { booked_subjet = "x" } } }
+        book(house, ANN, "A1")
+        assert_has(house:run_jobs()[1].error, "en.booked_subjet")
+        house:install(".", { texts = { en = { booked_subject = "See you at {title}" } },
+            layout = "<main>{{content}}</main>" })
+        local mail = only_mail(house, "1m")
+        assert.same({ "See you at Hamlet", "<main><h1" }, { mail.subject, mail.html:sub(1, 9) })
+    end)
+
+    it("reports a change, a cancellation, a refund and a cancelled event", function()
+        local house = new_house()
+        local order = book(house, ANN, "A1 A2")
+        only_mail(house)
+        house:grants(("move %s A2 A3"):format(order))
+        assert.equal("Your tickets have changed: Hamlet", only_mail(house).subject)
+        house:grants(("cancel %s A3"):format(order))
+        local mail = only_mail(house)
+        for _, part in ipairs { "Seats: A3", "25.00 EUR will be refunded", "remain valid" } do
+            assert_has(mail.text, part)
+        end
+        house:grants("refund " .. order)
+        assert_has(only_mail(house).text, "We have refunded 25.00 EUR")
+        house:grants "cancel-orders 1"
+        house:grants "remove-event 1"
+        assert.equal("Event cancelled: Hamlet", only_mail(house, "12d").subject)
+    end)
+
+    it("reminds once, and follows a postponed event", function()
+        local house = new_house()
+        house:grants(("move %s A1 A2"):format(book(house, ANN, "A1")))
+        new_mail(house)
+        house:grants [[set-event 1 --merge '{"start":"2026-01-20 19:30"}']]
+        assert.same({}, new_mail(house, "18d"))
+        assert.equal("Reminder: Hamlet", only_mail(house, "5d").subject)
+    end)
+
+    it("sends nothing for programs without an address, released holds and forgotten customers", function()
+        local house = new_house()
+        house:grants "book 1 carl A1"
+        house:grants(("book 1 %s A2 --booked-at '2025-11-03 18:20' --metadata '%s'"):format(BOB, contact()))
+        local hold = house:grants("reserve 1 dora A3 --until 2026-01-05 --email dora@example.org").order
+        house:grants("cancel " .. hold)
+        assert.same({}, house:jobs())
+        book(house, ANN, "A4")
+        for _, job in ipairs(house:jobs()) do
+            for _, value in pairs(job.data) do
+                assert.falsy(value:find "example" or value:find "Ann" or value:find "guest")
+            end
+        end
+        house:grants("forget " .. ANN)
+        assert.same({}, new_mail(house, "12d"))
+    end)
+
+    it("omits the link if the guest has also ordered for someone else", function()
+        local house = new_house()
+        book(house, ANN, "A1")
+        only_mail(house)
+        book(house, ANN, "A2", contact "friend@example.org")
+        assert.falsy(only_mail(house).text:find "/orders/")
+        house:refuses("mail-content {}", { code = "NOPERM" })
+    end)
+
+    it("mails an offer from the waiting list, and keeps no address that it does not need", function()
+        local house = new_house()
+        local order = house:grants("book 1 carl A1..A4").order
+        for _, guest in ipairs { ANN, BOB } do
+            house:grants(("wait 1 %s 2"):format(guest))
+            assert.equal(204, house:request("POST /x/mail/wait",
+                { user = { guest = guest }, body = { event = "1", email = "w@example.org", language = "en" } }).status)
+        end
+        house:grants("forget " .. BOB)
+        house:grants("cancel " .. order)
+        local mail = only_mail(house)
+        assert_has(mail.text, "until Thursday, 1 January 2026 at 01:15")
+        assert_has(mail.text, ("/orders/%s#"):format(house:order(ANN).order))
+        assert.is_nil(house:plugin_data("mail", "wait/" .. ANN .. "/1"))
+        assert.is_nil(house:plugin_data("mail", "wait/" .. BOB .. "/1"))
+    end)
+
+    it("deletes a waiting address when the event has started", function()
+        local house, key = new_house(), "wait/" .. ANN .. "/1"
+        house:request("POST /x/mail/wait", { user = { guest = ANN }, body = { event = "1", email = "w@example.org" } })
+        house:advance "8d"
+        assert.truthy(house:plugin_data("mail", key))
+        house:advance "2d"
+        assert.is_nil(house:plugin_data("mail", key))
+    end)
+
+    it("sends tickets again without revealing an address or flooding it", function()
+        local house = new_house()
+        local order = book(house, ANN, "A1")
+        only_mail(house)
+        house:fake_command("search",
+            function() return { { order = order, status = "booked", email = "ann@example.org" } } end)
+        local function resend(email) return house:request("POST /x/mail/resend", { body = { email = email } }) end
+        local unknown = resend "nn@example.org"
+        assert.same({}, new_mail(house))
+        for _ = 1, 20 do assert.same(unknown, resend "Ann@Example.org") end
+        assert.equal("ann@example.org", only_mail(house, "7h").to)
+        resend "ann@example.org"
+        only_mail(house)
+        assert.equal(400, resend("ann@example.org\r\nBcc: x@example.org").status)
+    end)
+
+    it("loses nothing while the relay is down for an hour, and stores no address in the error", function()
+        local house = new_house()
+        house:fake_mail(function() return nil, "452 <ann@example.org> try later", "NOTREADY" end)
+        local order = book(house, ANN, "A1")
+        book(house, BOB, "A2")
+        assert.equal(("order %s: 452 [address] try later"):format(order), house:advance("1h")[1].error)
+        house:fake_mail()
+        assert.equal(2, #new_mail(house, "11m"))
+    end)
+end)

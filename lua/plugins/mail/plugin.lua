@@ -1,0 +1,68 @@
+-- Mails buyers their tickets, and tells them about offers, changes and refunds. See docs/guides/mail.md.
+local compose = require "compose"
+local content = require "content"
+local requests = require "requests"
+local triggers = require "triggers"
+
+local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
+
+--- Sends the mail that a job describes, unless the order has changed so that it no longer applies.
+---@param ctx PluginContext
+---@param job RunningJob
+local function send(ctx, job)
+    local facts = assert(usher.mail_content { json.encode(job.data) })
+    if facts.later_ms then return job:repeat_after(facts.later_ms) end
+    if not facts.contact then return end
+    local message = compose(facts, ctx)
+    message.id = job.id
+    local sent, problem, code = mail(message)
+    if sent then return end
+    -- The relay's reply may repeat the address, and `forget` does not reach the error of a job.
+    problem = ("order %s: %s"):format(job.data.order, (problem:gsub("%S+@%S+", "[address]")))
+    if PERMANENT_ERRORS[code] then return job:give_up(problem) end
+    return nil, problem
+end
+
+return plugin {
+    name = "mail", version = "1.0", summary = "Sends tickets and notices to buyers by e-mail",
+    settings = {
+        venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
+        reply_to = { "string", optional = true, help = "the address for replies" },
+        language = { { "en", "de", "es", "fr" }, default = "en", help = "the language if the buyer's is not shipped" },
+        remind = { "bool", default = true, help = "whether to send reminders" },
+        remind_before = { "duration", default = "24h", help = "how long before the start the reminder is sent" },
+        resend_every = { "duration", default = "6h", help = "how often visitors can have an order's tickets resent" },
+        texts = { "json", optional = true, help = 'your own texts, as {"en":{"booked_subject":"..."}}' },
+        layout = { "string", optional = true, help = "an HTML template that surrounds {{content}}" },
+    },
+    -- `search` reads its matches with `lookup-orders`.
+    needs = { mail = true, tx = { "guest_key", "set_contact" }, commands = { "usher:search", "usher:lookup-orders" } },
+    shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
+    hooks = {
+        take = requests.mail_offer, forget = requests.forget, tick = requests.delete_outdated,
+        booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
+        cancel = triggers.cancel, refund = triggers.refund,
+    },
+    jobs = {
+        send = send, remind = send, find = requests.find_orders,
+        cooldown = function() end, -- While this job waits, its key prevents another resend of the same order.
+    },
+    routes = {
+        { "POST", "/resend", access = "guest", rate = 5, max_body = 1024, run = requests.resend_route },
+        { "POST", "/wait", access = "guest", rate = 20, max_body = 1024, run = requests.wait_route },
+    },
+    commands = {
+        command {
+            name = "mail-tickets", group = "orders", access = "operator", summary = "Mail an order's tickets again",
+            args = { { "order", "order", help = "the order's ID" } },
+            options = { { "for-visitor", "bool", help = "skip past events, and obey the setting resend_every" } },
+            run = triggers.resend,
+        },
+        command {
+            name = "mail-content", group = "orders", access = "operator", read = "linearizable",
+            summary = "Read the contents of a mail; only the plugin itself can run this",
+            args = { { "job", "json", help = "the job's data" } },
+            run = content.read,
+        },
+    },
+}

@@ -1,0 +1,120 @@
+--- Handles the addresses that visitors enter in the shop. They are kept in the plugin's keys, so that jobs hold none.
+---   wait/CUSTOMER/EVENT   where to send an offer from the waiting list
+---   find/RANDOM           an address whose tickets should be sent again
+---   cursor                the key after which delete_outdated continues
+local crypto = require "usher.crypto"
+local triggers = require "triggers"
+
+local M = {}
+
+local DAY_MS = 24 * 3600 * 1000
+local RESENT_ORDERS_MAX = 10 -- The most orders that one request sends again.
+local KEYS_PER_TICK = 200
+
+--- Returns whether a value looks like one e-mail address. `mail` validates it fully.
+local function is_address(value)
+    return type(value) == "string" and #value <= 254 and utf8.len(value) ~= nil
+        and value:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;"]+$' ~= nil
+end
+
+local function bad_request(detail) return { status = 400, body = { code = "BADARG", detail = detail } } end
+
+local ADDRESS_REQUIRED = "an email address such as ann@example.org is required"
+
+local function body_of(req) return type(req.json) == "table" and req.json or {} end
+
+-- ---- Sending tickets again ----
+
+--- Serves POST /resend. A job looks for the orders, so neither the response nor its timing reveals whether any exist.
+---@param ctx PluginContext
+---@param req RouteRequest
+function M.resend_route(ctx, req)
+    local email = body_of(req).email
+    if not is_address(email) then return bad_request(ADDRESS_REQUIRED) end
+    local key = "find/" .. crypto.hex(crypto.random(12))
+    ctx:set(key, { email = email, expires_at = now() + DAY_MS })
+    ctx:enqueue("find", { key = key })
+    return { status = 202, body = { accepted = true } }
+end
+
+--- Runs the job that mails the newest bookings of a requested address again.
+---@param ctx PluginContext
+---@param job RunningJob
+function M.find_orders(ctx, job)
+    local request = ctx:get(job.data.key)
+    if not request then return end
+    local rows, problem, code = usher.search { request.email, limit = 1000 }
+    if not rows and code ~= "BADARG" then return nil, problem end
+    local count = 0
+    for _, row in ipairs(rows or {}) do
+        if count < RESENT_ORDERS_MAX and row.status == "booked" and (row.email or ""):lower() == request.email:lower()
+        then
+            local result, message, result_code = usher.mail_tickets { row.order, for_visitor = true }
+            if not result and result_code ~= "CONFLICT" then return nil, message end
+            if result and not result.past then count = count + 1 end
+        end
+    end
+    ctx:set(job.data.key, nil)
+end
+
+-- ---- The waiting list ----
+
+local function wait_key(customer, event_id) return ("wait/%s/%s"):format(customer, event_id) end
+
+--- Serves POST /wait, which stores the address for the guest's offer at one event.
+---@param ctx PluginContext
+---@param req RouteRequest
+function M.wait_route(ctx, req)
+    local body = body_of(req)
+    if not is_address(body.email) then return bad_request(ADDRESS_REQUIRED) end
+    if type(body.event) ~= "string" or #body.event > 200 or not body.event:find "^[^%s%c]+$" then
+        return bad_request "the ID of an event is required"
+    end
+    local language = type(body.language) == "string" and #body.language <= 35 and body.language:match "^%a%a[%w-]*$"
+    ctx:set(wait_key(req.guest, body.event),
+        { email = body.email, language = language or nil, event = body.event, expires_at = now() + 366 * DAY_MS })
+end
+
+--- The hook `take`. If the waiting list has made this hold, the stored address moves to it and gets the offer.
+---@param tx Tx
+---@param order Order
+function M.mail_offer(tx, order)
+    if order.status ~= "held" or not (order.metadata or ""):find '^{"waited_since":' then return end
+    local key = wait_key(order.customer, order.seats[1].event.id)
+    local request = tx:get(key)
+    if not request then return end
+    tx:set(key, nil)
+    triggers.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")
+end
+
+-- ---- Deleting addresses ----
+
+--- The hook `forget`. Returns whether an address was stored for the customer.
+---@param tx Tx
+---@param customer string
+---@return boolean
+function M.forget(tx, customer)
+    local keys = tx:keys(wait_key(customer, ""))
+    for _, key in ipairs(keys) do tx:set(key, nil) end
+    return #keys > 0
+end
+
+local function is_outdated(tx, request)
+    if request.expires_at <= tx.now then return true end
+    if not request.event then return false end
+    local event = tx:event(request.event)
+    return not event or event.attributes.cancelled == true or (event.starts_at or math.huge) <= tx.now
+end
+
+--- The hook `tick`. It examines some of the stored addresses, and deletes those that can no longer be used.
+---@param tx Tx
+function M.delete_outdated(tx)
+    local cursor = tx:get "cursor"
+    local keys = tx:keys("", cursor or "cursor", KEYS_PER_TICK)
+    for _, key in ipairs(keys) do
+        if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
+    end
+    if keys[KEYS_PER_TICK] ~= cursor then tx:set("cursor", keys[KEYS_PER_TICK]) end
+end
+
+return M

@@ -1,0 +1,105 @@
+--- The hooks that decide when a mail is due. Each adds a job, whose data names the order but not the buyer.
+local content = require "content"
+
+local M = {}
+
+local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is dead.
+
+---@class MailJob
+---@field kind string Selects the texts, such as "booked".
+---@field order string
+---@field owner string The result of content.owner when the job was added.
+---@field event? string For a reminder, the event's ID.
+---@field gone? MailEvent[] For a cancellation, the cancelled seats. Their event may be removed before the job runs.
+---@field amount? integer The amount of a refund.
+---@field currency? string
+
+--- Adds a job that mails the order's buyer. One transaction sends each kind of mail once, unless it has `details`.
+---@param tx Tx
+---@param order Order
+---@param kind string
+---@param details? table Further fields of the MailJob.
+function M.enqueue(tx, order, kind, details)
+    local data = details or {}
+    data.kind, data.order, data.owner = kind, order.id, content.owner(order)
+    tx:enqueue("send", data,
+        { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
+end
+
+--- Schedules a reminder for each of the order's events that is still far enough ahead.
+local function schedule_reminders(tx, order)
+    local settings, owner, previous = tx.plugin.settings, content.owner(order), nil
+    for _, place in ipairs(settings.remind and order.seats or {}) do
+        local event = place.event
+        if event ~= previous and event.starts_at and event.starts_at - settings.remind_before > tx.now then
+            tx:enqueue("remind", { kind = "reminder", order = order.id, owner = owner, event = event.id },
+                { at = event.starts_at - settings.remind_before, key = ("%s/%s"):format(owner, event.id) })
+        end
+        previous = event
+    end
+end
+
+local function send_tickets(tx, order, kind)
+    M.enqueue(tx, order, kind)
+    schedule_reminders(tx, order)
+end
+
+local function is_booked_with_address(order) return order.status == "booked" and content.address(order) ~= nil end
+
+--- Confirms a new booking. An import has an earlier booking time, and its buyer already has tickets.
+function M.booked(tx, order)
+    if is_booked_with_address(order) and order.booked_at >= tx.now then send_tickets(tx, order, "booked") end
+end
+
+function M.reseat(tx, order)
+    if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
+end
+
+--- Sends the new holder the tickets. A transfer erases the contact, so only the job can see whether one was set again.
+function M.give(tx, order)
+    if order.status == "booked" then send_tickets(tx, order, "received") end
+end
+
+function M.split(tx, _, _, part)
+    if is_booked_with_address(part) then schedule_reminders(tx, part) end
+end
+
+function M.cancel(tx, order, gone)
+    if not (order.booked_at and content.address(order)) then return end
+    local called_off = gone[1] and gone[1].event and gone[1].event.attributes.cancelled == true
+    M.enqueue(tx, order, called_off and "called_off" or "cancelled", { gone = content.describe_places(gone),
+        amount = order.balance < 0 and -order.balance or nil, currency = order.currency })
+end
+
+--- Reports a refund once it has been made. Complimentary tickets return no money.
+function M.refund(tx, order, entry)
+    if entry.kind == "refund" and entry.method ~= "comp" and content.address(order) then
+        M.enqueue(tx, order, "refund", { amount = entry.amount, currency = entry.currency })
+    end
+end
+
+local PAST_AFTER_MS = 6 * 3600 * 1000 -- A latecomer may still need the tickets after the start.
+
+local function is_past(tx, order)
+    for _, place in ipairs(order.seats) do
+        if (place.event.starts_at or tx.now) + PAST_AFTER_MS > tx.now then return false end
+    end
+    return true
+end
+
+--- Runs the command `mail-tickets`.
+function M.resend(tx, req)
+    local order = req.order
+    if not is_booked_with_address(order) then
+        deny { code = "CONFLICT", message = "the order is not booked, or has no e-mail address" }
+    end
+    if req.for_visitor then
+        if is_past(tx, order) then return { queued = false, past = true } end
+        local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
+        if not is_first then return { queued = false } end
+    end
+    M.enqueue(tx, order, "again")
+    return { queued = true }
+end
+
+return M

@@ -1,0 +1,116 @@
+--- Moves an order to another date, which is another event with the same title.
+local money = require "usher.money"
+local terms = require "terms"
+local words = require "words"
+
+local M = {}
+
+local CHOICES_MAX = 30
+local BUDGET_PERCENT = 40 -- The search for dates ends here, so that the page's other forms still load.
+
+--- Returns the order's event, or nil if it has seats at several.
+local function event_of(order)
+    local event = order.seats[1].event
+    for _, place in ipairs(order.seats) do
+        if place.event ~= event then return nil end
+    end
+    return event
+end
+
+local function is_other_date(tx, from, to)
+    return from ~= nil and to ~= from and to.status == "open" and terms.deadline(tx, to) > tx.now
+        and from.attributes.title ~= nil and to.attributes.title == from.attributes.title
+        and to.currency == from.currency
+end
+
+--- Returns the order's own places at another event, or nil if one of them is missing or taken there.
+local function same_places(order, event)
+    local places = {}
+    for i, place in ipairs(order.seats) do
+        local seat, area = place.seat and event:seat(place.label), place.area and event:area(place.label)
+        if not (seat and seat.status == "free" or area and area.free >= place.count) then return nil end
+        places[i] = { seat = seat, area = area, event = event, count = place.count, type = place.type,
+            data = place.data }
+    end
+    return places
+end
+
+--- Returns the best adjacent seats of the order's category at another event, or nil.
+local function best_places(tx, order, event)
+    local old, types = order.seats, {}
+    for i, place in ipairs(old) do
+        if place.area or place.category ~= old[1].category then return nil end
+        types[i] = place.type or ""
+    end
+    local has_category = false
+    for _, name in ipairs(event:categories()) do has_category = has_category or name == old[1].category end
+    local found = has_category and tx:best { event = event, count = #old, category = old[1].category, types = types,
+        customer = order.customer, order = order, leaves = old }
+    local places = {}
+    for i, seat in ipairs(found or {}) do places[i] = { seat = seat.seat, type = old[i].type, data = old[i].data } end
+    return found and places or nil
+end
+
+--- Returns the places that the order would get at an event and their price, or nil if the rules allow none.
+local function find_places(tx, order, event)
+    local function judged(places)
+        if not places then return nil end
+        local allowed, price = tx:judge { verb = "reseat", order = order, customer = order.customer, seats = places,
+            leaves = order.seats, price = true }
+        return allowed and places, price
+    end
+    local places, price = judged(same_places(order, event))
+    if places then return places, price end
+    return judged(best_places(tx, order, event))
+end
+
+--- Returns the choices for the form's field `date`, each with the new seats and their price.
+---@param tx Tx
+---@param order Order
+---@param most? integer
+---@return { value: string, label: string }[]
+function M.choices(tx, order, most)
+    local from, choices, page = event_of(order), json.list {}, tx:events()
+    while page[1] do
+        for _, event in ipairs(page) do
+            if #choices >= (most or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
+            local places, price
+            if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
+            if places then
+                local labels = {}
+                for i, place in ipairs(places) do labels[i] = (place.seat or place.area).label end
+                choices[#choices + 1] = { value = event.id, label = ("%s · %s · %s"):format(
+                    terms.format_time(event.starts_at, event), table.concat(labels, ", "),
+                    money.format(price, order.currency)) }
+            end
+        end
+        page = tx:events(page[#page])
+    end
+    return choices
+end
+
+--- Runs the command `change-date`.
+---@param tx Tx
+function M.change(tx, req)
+    local order = req.order
+    local _, count = terms.select(tx, order, "change", "all")
+    local places = is_other_date(tx, event_of(order), req.date) and find_places(tx, order, req.date)
+    if not places then words.reject(order, "DENIED", "no_date") end
+    local paid, refunded, answers = order.paid, order.refunded, order.ticket_answers
+    -- The fee is added first, so that it is deducted from the refund for cheaper seats.
+    local fee = count * tx.plugin.settings.change_fee
+    if fee > 0 then tx:amend(order, { price = order.price + fee }) end
+    local fee_counts_as_paid = order.paid > paid
+    tx:reseat(order, places)
+    if answers then tx:set_answers(order, nil, answers) end
+    -- For an order that was paid elsewhere, the ledger assumes that the caller moves the money. A buyer does not.
+    if fee_counts_as_paid or order.paid > paid or order.refunded > refunded then
+        words.reject(order, "DENIED", "paid_elsewhere")
+    end
+    local refund = paid - order.paid
+    local key = order.balance > 0 and "change_balance" or refund > 0 and "change_refunded" or "change_done"
+    return { balance = order.balance, refund = refund,
+        message = words.label(key, { amount = money.format(math.max(order.balance, refund), order.currency) }) }
+end
+
+return M

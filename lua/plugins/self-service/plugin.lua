@@ -1,0 +1,100 @@
+-- Lets buyers cancel, change the date, pass tickets on and offer them for resale, on the venue's terms. Each is a form
+-- on the page of the buyer's order. See docs/guides/self-service.md.
+local dates = require "dates"
+local money = require "usher.money"
+local resale = require "resale"
+local terms = require "terms"
+local words = require "words"
+
+local function cancel(tx, req)
+    local order = req.order
+    local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
+    local paid = order.paid
+    tx:finish(order, "cancelled", not is_whole and places or nil,
+        { keep = count * tx.plugin.settings.cancel_fee, owed = true })
+    local refund = paid - order.paid
+    return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
+        { amount = money.format(refund, order.currency) }) }
+end
+
+--- Returns the ID of a guest who has no browser yet. The link in the recipient's mail makes a browser this guest.
+local function new_guest(tx)
+    local digits = {}
+    for i = 1, 32 do digits[i] = ("%x"):format(tx:random(0, 15)) end
+    return "guest-" .. table.concat(digits)
+end
+
+local function pass(tx, req)
+    local order = req.order
+    local places, _, is_whole = terms.select(tx, order, "pass", req.tickets)
+    if #req.email > 254 or not req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
+        or req.email:find("..", 1, true) or #req.name > 200 or req.name:find "%c" then
+        words.reject(order, "BADARG", "bad_recipient")
+    end
+    if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
+    local language = (order.contact or {}).language
+    local part = is_whole and order or tx:split(order, places)
+    tx:set_contact(tx:give(part, new_guest(tx)), { name = req.name, email = req.email, language = language })
+    return { message = words.label("pass_done", { email = req.email }) }
+end
+
+--- Returns a guest command whose first argument is the guest's order. `spec.action` names its setting and its texts.
+local function order_command(spec)
+    local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
+    local names, labels = {}, {}
+    for i, arg in ipairs(args) do
+        names[i], labels[arg[1]] = arg[1], i > 1 and words.label(arg[1]) or nil
+    end
+    local form = { title = words.label(action .. "_title"), button = words.label(action .. "_title"), labels = labels }
+    function form.show(tx, _, order)
+        return #terms.choices(tx, order, action) > 0 and (not spec.show or spec.show(tx, order))
+    end
+    function form.details(tx, _, order)
+        return { text = terms.describe(tx, order, action),
+            choices = spec.choices and spec.choices(tx, order) or { tickets = terms.choices(tx, order, action) } }
+    end
+    return command { name = spec.name, group = "orders", access = "client", summary = spec.summary, args = args,
+        guest = { args = names, order = "order", form = form }, run = spec.run }
+end
+
+local TICKETS = { "tickets", "string", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
+
+return plugin {
+    name = "self-service", version = "1.0", summary = "Lets buyers cancel, exchange, pass on and resell tickets",
+    settings = {
+        deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },
+        cancel = { "bool", default = true, help = "whether buyers can cancel" },
+        cancel_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
+        change = { "bool", default = true, help = "whether buyers can change to another date of the same title" },
+        change_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
+        pass = { "bool", default = false, help = "whether buyers can pass tickets on; this needs the plugin mail" },
+        resale = { "bool", default = true, help = "whether buyers can offer seats of a sold-out event" },
+        resale_for = { "duration", default = "7d", help = "how long seats stay on offer; keep it below keep_ended" },
+    },
+    needs = { tx = { "amend", "confirm", "finish", "give", "refund", "reseat", "set_answers", "set_contact", "split",
+        "take", "waive" } },
+    hooks = { booked = resale.booked, pay = resale.paid, cancel = resale.lost_seats, reseat = resale.lost_seats },
+    jobs = {
+        ["check-offer"] = function(_, job)
+            local result = assert(usher.check_offer { job.data.offer })
+            if result.wait_ms then job:repeat_after(result.wait_ms) end
+        end,
+    },
+    commands = {
+        order_command { name = "cancel-tickets", action = "cancel", run = cancel, args = { TICKETS },
+            summary = "Cancel tickets on the terms for buyers" },
+        order_command { name = "change-date", action = "change", run = dates.change,
+            summary = "Move an order to another date on the terms for buyers",
+            args = { { "date", "event", help = "the ID of the new event" } },
+            show = function(tx, order) return #dates.choices(tx, order, 1) > 0 end,
+            choices = function(tx, order) return { date = dates.choices(tx, order) } end },
+        order_command { name = "pass-tickets", action = "pass", run = pass, summary = "Pass tickets on to someone else",
+            args = { TICKETS, { "name", "string", help = "the recipient's name" },
+                { "email", "string", help = "the recipient's e-mail address" } } },
+        order_command { name = "offer-tickets", action = "resale", run = resale.offer, args = { TICKETS },
+            summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out },
+        command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
+            summary = "End a resale offer if its time is up; the plugin's job runs this",
+            args = { { "offer", "string", help = "the offer's key" } } },
+    },
+}

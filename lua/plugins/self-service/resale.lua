@@ -1,0 +1,209 @@
+--- Resells the seats of a sold-out event.
+---
+--- An offered ticket is cancelled, which voids its code and lets the waiting list have the seat. The venue keeps the
+--- seller's money until the offer ends in one of two ways: the seller is refunded, or gets the seat back as a new order
+--- that this money pays for. Each ticket on offer has the key offer/EVENT/LABEL/NUMBER, so the oldest sorts first.
+local terms = require "terms"
+local url = require "usher.url"
+local words = require "words"
+
+local M = {}
+
+local OFFERS_PER_EVENT_MAX, TICKETS_PER_REQUEST_MAX = 500, 20
+local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
+
+---@class Offer
+---@field order string The seller's order.
+---@field event string
+---@field label string The seat or area.
+---@field standing boolean
+---@field type? string
+---@field amount integer What the seller would have been refunded for cancelling without a fee.
+---@field ends_at integer
+---@field buyer? string The order that has booked the ticket and has not paid yet.
+
+local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.id)) end
+local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
+
+local function is_event_sold_out(tx, event)
+    local free, offered = event.counts.free, #tx:keys(event_prefix(event))
+    for _, area in ipairs(event:areas()) do free = free + math.max(area.free, 0) end
+    return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
+end
+
+--- Returns whether one of the order's events has no free places, apart from those on offer.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.is_sold_out(tx, order)
+    local previous
+    for _, place in ipairs(order.seats) do
+        if place.event and place.event ~= previous and is_event_sold_out(tx, place.event) then return true end
+        previous = place.event
+    end
+    return false
+end
+
+--- Returns whether some tickets of this order are on offer.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.has_offers(tx, order) return tx:get("seller/" .. order.id) ~= nil end
+
+local function count_offers(tx, order_id, change)
+    local count = (tx:get("seller/" .. order_id) or 0) + change
+    tx:set("seller/" .. order_id, count > 0 and count or nil)
+end
+
+local function delete_offer(tx, key, offer)
+    tx:set(key, nil)
+    count_offers(tx, offer.order, -1)
+end
+
+-- ---- Making an offer ----
+
+--- Cancels one ticket without refunding it, and returns the amount that the refund would have had.
+local function cancel_and_keep(tx, order, ticket)
+    local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
+    local paid, amount = order.paid, 0
+    tx:attempt(function() -- A cancellation that is undone shows the amount, after all charges and discounts.
+        amount = paid - tx:finish(order, "cancelled", seats).paid
+        deny "undone"
+    end)
+    tx:finish(order, "cancelled", seats, { keep = amount, owed = true })
+    return amount
+end
+
+--- Runs the command `offer-tickets`.
+---@param tx Tx
+function M.offer(tx, req)
+    local order = req.order
+    local places, count = terms.select(tx, order, "resale", req.tickets)
+    if count > TICKETS_PER_REQUEST_MAX then words.reject(order, "LIMIT", "too_many") end
+    local number, ends_at = tx:get "number" or 0, nil
+    for _, place in ipairs(places) do
+        local event, label = place.event, (place.seat or place.area).label
+        if not is_event_sold_out(tx, event) then words.reject(order, "DENIED", "not_sold_out") end
+        ends_at = math.min(tx.now + tx.plugin.settings.resale_for, terms.deadline(tx, event))
+        for _ = 1, place.count do
+            number = number + 1
+            local key = ("%s%012d"):format(place_prefix(event, label), number)
+            tx:set(key, { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
+                type = place.type, amount = cancel_and_keep(tx, order, terms.part_of(place, 1)), ends_at = ends_at })
+            tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
+        end
+    end
+    if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
+    tx:set("number", number)
+    count_offers(tx, order.id, count)
+    return { ends_at = ends_at,
+        message = words.label("resale_done", { deadline = terms.format_time(ends_at, places[#places].event) }) }
+end
+
+-- ---- Following the next buyer ----
+
+--- Ends an offer by refunding the seller.
+local function refund_seller(tx, key, offer)
+    delete_offer(tx, key, offer)
+    local order = tx:order(offer.order)
+    if order then
+        tx:waive(order, offer.amount)
+    elseif offer.amount > 0 then -- The cancelled order has been deleted. Staff may already have refunded it.
+        tx:attempt(tx.refund, tx, offer.order, { amount = offer.amount, owed = true })
+    end
+end
+
+--- Calls `visit(key, offer)` for at most one offer per ticket of `places`, among the offers that have this `buyer`.
+local function each_offer(tx, places, buyer, visit)
+    for _, place in ipairs(places) do
+        local left = place.count
+        for _, key in ipairs(place.event and tx:keys(place_prefix(place.event, place.label)) or {}) do
+            if left == 0 then break end
+            local offer = tx:get(key)
+            if offer and offer.buyer == buyer then
+                left = left - 1
+                visit(key, offer)
+            end
+        end
+    end
+end
+
+--- The hook `pay`. Once a booking is fully paid, it refunds those who sold its seats.
+---@param tx Tx
+---@param order Order
+function M.paid(tx, order)
+    if order.status ~= "booked" or order.balance > 0 then return end
+    each_offer(tx, order.seats, order.id, function(key, offer) refund_seller(tx, key, offer) end)
+end
+
+--- The hook `booked`. It records the order as the buyer of the oldest offers for its places.
+---@param tx Tx
+---@param order Order
+function M.booked(tx, order)
+    if not tx:keys("offer/", nil, 1)[1] or tx:get "returning" == order.id then return end
+    each_offer(tx, order.seats, nil, function(key, offer)
+        offer.buyer = order.id
+        tx:set(key, offer)
+    end)
+    M.paid(tx, order)
+end
+
+--- The hooks `cancel` and `reseat`. Seats that a buyer gives up before paying are on offer again.
+---@param tx Tx
+---@param order Order
+---@param gone Place[]
+function M.lost_seats(tx, order, gone)
+    each_offer(tx, gone, order.id, function(key, offer)
+        offer.buyer = nil
+        tx:set(key, offer)
+    end)
+end
+
+-- ---- Ending an offer that found no buyer ----
+
+--- Books the ticket for the seller again, and pays for it with the money that was kept. Fails if it is not free.
+local function return_ticket(tx, key, offer, event)
+    local seller = assert(tx:order(offer.order))
+    local place = { event = event, type = offer.type, count = 1,
+        area = offer.standing and event:area(offer.label) or nil,
+        seat = not offer.standing and event:seat(offer.label) or nil }
+    delete_offer(tx, key, offer)
+    local order = tx:take { customer = seller.customer, seats = { place }, hold = true, rules = false,
+        metadata = seller.metadata }
+    tx:set_contact(order, seller.contact)
+    tx:set_answers(order, seller.answers)
+    tx:set("returning", order.id) -- This booking is not the purchase of someone else's offer.
+    tx:amend(order, { price = offer.amount })
+    tx:confirm(order, { rules = false, unpaid = true })
+    tx:set("returning", nil)
+    tx:waive(seller, offer.amount, order)
+end
+
+--- Returns whether someone has the offered ticket and may still pay for it or give it up.
+local function is_undecided(offer, event)
+    if offer.buyer then return true end
+    if offer.standing then return event:area(offer.label) ~= nil and event:area(offer.label).held > 0 end
+    return event:seat(offer.label) ~= nil and event:seat(offer.label).status == "held"
+end
+
+--- Runs the command `check-offer`. If the offer stays open, the response says when to check it again.
+---@param tx Tx
+---@return { open: boolean, wait_ms?: integer }
+function M.check(tx, req)
+    local key = req.offer
+    local offer = key:find "^offer/" and tx:get(key)
+    if not offer then return { open = false } end
+    local event = tx:event(offer.event)
+    if event and event.attributes.cancelled ~= true and (event.starts_at or 0) > tx.now then
+        local ends_at = math.min(offer.ends_at, terms.deadline(tx, event))
+        if ends_at > tx.now then return { open = true, wait_ms = math.min(ends_at - tx.now, CHECK_EVERY_MS) } end
+        if not offer.buyer and tx:attempt(return_ticket, tx, key, offer, event) then return { open = false } end
+        if is_undecided(offer, event) then
+            return { open = true, wait_ms = offer.buyer and CHECK_EVERY_MS or RECHECK_MS }
+        end
+    end
+    refund_seller(tx, key, offer)
+    return { open = false }
+end
+
+return M

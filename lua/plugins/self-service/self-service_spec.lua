@@ -1,0 +1,196 @@
+--- Tests what buyers can do with their own orders, and where the money goes.
+local test = require "usher.test"
+
+local POLICY = [[return policy { price = function(_, _, place) return place.event.attributes.price or 2500 end,
+    charges = { { text = "Fee", price = 100, per = "ticket", refundable = false } } }]]
+
+local function event(day, price, title)
+    return { currency = "EUR",
+        attributes = { title = title or "Hamlet", start = ("2026-01-%d 19:30"):format(day), price = price } }
+end
+
+--- Returns a house, a view of it for the guest ann, and her paid order.
+local function new_house(settings, seats, areas)
+    local house = test.house { policy = POLICY, rows = { "A: ...." }, areas = areas,
+        events = { ["1"] = event(20), ["2"] = event(21, 2000), ["3"] = event(22, 3000),
+            ["4"] = event(23, nil, "Lear") } }
+    house:install(".", settings)
+    local order = house:grants(("book 1 ann %s --method card"):format(seats or "A1 A2"))
+    return house, house:as { guest = "ann" }, order.order
+end
+
+local function money(house, id)
+    local order = house:grants("order " .. id)
+    return { order.status, order.paid, order.balance, order.refund_owed or 0 }
+end
+
+local function first_code(house, order) return house:grants("tickets " .. order).tickets[1].code end
+
+local function forms(guest, order)
+    local by_route = {}
+    for _, form in ipairs(guest:grants("guest-forms 1 --order " .. order)) do by_route[form.route] = form end
+    return by_route
+end
+
+describe("cancelling", function()
+    it("keeps the fee and the non-refundable charges", function()
+        local house, ann, order = new_house { cancel_fee = 300 }
+        assert.matches("until 2026%-01%-19 19:30.*3.00 EUR", forms(ann, order)["cancel-tickets"].text.en)
+        ann:grants(("cancel-tickets %s 1:A2"):format(order), { refund = 2200 })
+        assert.same({ "booked", 3000, 0, 2200 }, money(house, order))
+        ann:grants(("cancel-tickets %s all"):format(order))
+        assert.same({ "cancelled", 800, 0, 4400 }, money(house, order))
+    end)
+
+    it("keeps no more than was paid", function()
+        local house, ann, order = new_house { cancel_fee = 9000 }
+        ann:grants(("cancel-tickets %s all"):format(order), { refund = 0 })
+        assert.same({ "cancelled", 5200, 0, 0 }, money(house, order))
+        local unpaid = house:grants("book 1 ann A3 --unpaid").order
+        ann:grants(("cancel-tickets %s all"):format(unpaid))
+        assert.same({ "cancelled", 0, 0, 0 }, money(house, unpaid))
+    end)
+end)
+
+describe("every action", function()
+    local function assert_all_rejected(guest, order, code)
+        for _, line in ipairs { "cancel-tickets %s all", "cancel-tickets %s 1:A1", "change-date %s 2",
+            "pass-tickets %s 1:A1 Bob bob@example.org", "offer-tickets %s 1:A1" } do
+            guest:refuses(line:format(order), { code = code })
+        end
+    end
+
+    it("is rejected for other guests, for used tickets and after the deadline", function()
+        for _, use in ipairs { "scan", "admit", "wait" } do
+            local house, ann, order = new_house({ pass = true }, "A1..A4")
+            assert_all_rejected(house:as { guest = "bob" }, order, "NOPERM")
+            if use == "wait" then
+                house:at "2026-01-19 19:30"
+                assert.same({}, forms(ann, order))
+            else
+                house:grants(use == "scan" and "scan " .. first_code(house, order) or ("admit %s A1"):format(order))
+                assert.equal("1:A2", forms(ann, order)["offer-tickets"].fields[1].choices[1].value)
+            end
+            assert_all_rejected(ann, order, "DENIED")
+        end
+    end)
+
+    it("is rejected if the venue has turned it off", function()
+        local _, ann, order = new_house({ cancel = false, change = false, resale = false }, "A1..A4")
+        assert_all_rejected(ann, order, "DENIED")
+    end)
+end)
+
+describe("changing the date", function()
+    it("offers the other dates of the title, and settles the difference and the fee", function()
+        local house, ann, order = new_house { change_fee = 200 }
+        house:grants "book 3 bob A1"
+        local choices = forms(ann, order)["change-date"].fields[1].choices
+        assert.same({ "2", "3" }, { choices[1].value, choices[2].value, choices[3] })
+        assert.matches("A1, A2 · 42.00 EUR", choices[1].label)
+        ann:refuses(("change-date %s 4"):format(order), { code = "DENIED" })
+        ann:grants(("change-date %s 2"):format(order), { refund = 600 })
+        ann:grants(("change-date %s 3"):format(order), { balance = 2400 })
+        assert.same({ 2, 0 }, { house:count("free", "3") + 1, house:count("booked", "2") })
+    end)
+
+    it("does not count a difference as paid or refunded elsewhere", function()
+        local house, ann = new_house()
+        local order = house:grants("book 1 ann A3").order
+        for date = 2, 3 do ann:refuses(("change-date %s %d"):format(order, date), { code = "DENIED" }) end
+    end)
+end)
+
+describe("passing a ticket on", function()
+    it("voids its code and mails a new one to the recipient", function()
+        local house, ann, order = new_house { pass = true }
+        house:install "usher:mail"
+        local code = first_code(house, order)
+        ann:refuses(("pass-tickets %s 1:A1 Bob bob@example"):format(order), { code = "BADARG" })
+        ann:grants(("pass-tickets %s 1:A1 Bob bob@example.org"):format(order))
+        house:refuses("scan " .. code, { code = "DENIED" })
+        house:run_jobs()
+        local mail = house:sent_mail()[1]
+        assert.equal("bob@example.org", mail.to)
+        assert.matches("/orders/%w+#", mail.text)
+        house:grants("scan " .. mail.text:match "A1: (%S+)")
+        house:grants("scan " .. first_code(house, order))
+    end)
+end)
+
+describe("reselling", function()
+    local function offered(areas)
+        local house, ann, order = new_house(nil, areas and "FLOOR*2", areas)
+        ann:refuses(("offer-tickets %s all"):format(order), { code = "DENIED" })
+        house:grants(areas and "book 1 carl A1..A4" or "book 1 carl A3 A4")
+        return house, ann, order
+    end
+
+    it("gives the seats to the waiting list, and refunds the seller once the buyer has paid", function()
+        local house, ann, order = offered()
+        local code = first_code(house, order)
+        house:grants "wait 1 bob 2"
+        ann:grants(("offer-tickets %s all"):format(order))
+        assert.is_nil((house:run("scan " .. code)))
+        local hold = house:order "bob"
+        assert.same({ "held", 5200 }, { hold.status, hold.price })
+        house:grants(("confirm %s --unpaid"):format(hold.order))
+        house:grants(("pay %s 1000 --method cash"):format(hold.order))
+        assert.same({ "cancelled", 5200, 0, 0 }, money(house, order))
+        house:grants(("pay %s --method card"):format(hold.order))
+        house:advance "20d"
+        assert.same({ "cancelled", 200, 0, 5000 }, money(house, order))
+    end)
+
+    for name, areas in pairs { seats = false, ["standing places"] = { FLOOR = 2 } } do
+        it(("returns unsold %s, paid with the seller's money"):format(name), function()
+            local house, ann, order = offered(areas or nil)
+            ann:grants(("offer-tickets %s all"):format(order))
+            house:grants(("book 1 bob %s --method card"):format(areas and "FLOOR*1" or "A1"))
+            house:advance "8d"
+            assert.same({ "cancelled", 200, 0, 2500 }, money(house, order))
+            local returned = house:order("ann").order
+            assert.same({ "booked", 2500, 0, 0 }, money(house, returned))
+            house:grants "cancel-orders 1"
+            assert.same({ "cancelled", 0, 0, 2500 }, money(house, returned))
+        end)
+    end
+
+    it("mails the seller a returned ticket, and cancels it on the usual terms", function()
+        local house = test.house { policy = POLICY, rows = { "A: ." }, events = { ["1"] = event(20) } }
+        house:install "."
+        house:install "usher:mail"
+        local order = house:grants("reserve 1 ann A1 --until 2026-01-05 --email ann@example.org").order
+        house:grants(("confirm %s --method card"):format(order))
+        house:grants(("offer-tickets %s 1:A1"):format(order))
+        house:advance "8d"
+        local returned, sent = house:order("ann").order, house:sent_mail()
+        assert.truthy(sent[#sent].text:find(first_code(house, returned), 1, true))
+        assert.falsy(sent[#sent].text:find "Still to pay")
+        house:grants(("cancel-tickets %s all"):format(returned), { refund = 2500 })
+    end)
+
+    it("returns the seat if its buyer cancels without paying, and waits for a hold to end", function()
+        local house, ann, order = offered()
+        ann:grants(("offer-tickets %s 1:A1"):format(order))
+        house:grants("cancel " .. house:grants("book 1 bob A1 --unpaid").order)
+        house:advance "10075m"
+        house:grants "hold 1 bob A1"
+        house:advance "7m"
+        assert.equal("held", house:status("A1", "1"))
+        house:advance "10m"
+        assert.same({ "booked", 2700, 0, 0 }, money(house, order))
+        assert.same({ "booked", 2500, 0, 0 }, money(house, house:order("ann").order))
+    end)
+
+    for _, line in ipairs { "block 1 A1", "book 1 bob A1 --unpaid", "cancel-orders 1" } do
+        it("refunds the seller if the seat cannot be returned after " .. line, function()
+            local house, ann, order = offered()
+            ann:grants(("offer-tickets %s 1:A1"):format(order))
+            house:grants(line)
+            house:advance "20d"
+            assert.equal(line:find "^cancel" and 5200 or 2500, money(house, order)[4])
+            assert.same({}, house:jobs())
+        end)
+    end
+end)

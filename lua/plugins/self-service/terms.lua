@@ -1,0 +1,123 @@
+--- Decides which tickets of an order a buyer may change. An action is "cancel", "change", "pass" or "resale".
+local money = require "usher.money"
+local tickets = require "usher.tickets"
+local time = require "usher.time"
+local words = require "words"
+
+local M = {}
+
+local CHOICES_MAX = 100
+
+--- Returns the time after which buyers can no longer change their tickets for an event. It is 0 if they never can.
+---@param tx Tx
+---@param event? Event
+---@return integer
+function M.deadline(tx, event)
+    if not (event and event.starts_at) or event.attributes.self_service == false then return 0 end
+    return event.starts_at - tx.plugin.settings.deadline
+end
+
+--- Formats a time as the clocks at the event show it, in a form that needs no translation.
+---@param ms integer
+---@param event Event
+---@return string
+function M.format_time(ms, event)
+    local date = event.time_zone and time.date(ms, event.time_zone) or time.date(ms + (event.utc_offset_ms or 0))
+    return ("%s %s%s"):format(date.date, date.time:sub(1, 5), event.utc_offset_ms and "" or " UTC")
+end
+
+--- Returns the key of the text that explains why the action is not possible for the whole order, or nil.
+local function order_obstacle(tx, order, action)
+    if not tx.plugin.settings[action] then return "not_offered" end
+    if order.status ~= "booked" then return "not_booked" end
+    if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
+end
+
+--- Lists the order's places, each with its form `value` and its `obstacle`. One used ticket in an area excludes the
+--- whole place, because its tickets cannot be told apart in a request.
+local function list_places(tx, order)
+    local used, position, list = tickets.used(tx, order), 0, {}
+    for i, place in ipairs(order.seats) do
+        local entry = { place = place, obstacle = M.deadline(tx, place.event) <= tx.now and "too_late" or nil,
+            value = ("%s:%s%s"):format(place.event and place.event.id, place.label,
+                place.area and place.type and "=" .. place.type or "") }
+        for k = position + 1, position + place.count do entry.obstacle = used[k] and "used" or entry.obstacle end
+        list[i], position = entry, position + place.count
+    end
+    return list
+end
+
+--- Returns `count` tickets of a place, in the form that `tx` methods accept.
+---@param place Place
+---@param count integer
+---@return SeatLike
+function M.part_of(place, count)
+    return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = count }
+end
+
+--- Resolves a buyer's choice, or rejects the request if the terms do not allow it.
+---@param tx Tx
+---@param order Order
+---@param action string
+---@param choice string "all", or the value of one ticket.
+---@return SeatLike[] places
+---@return integer count The number of tickets.
+---@return boolean is_whole Whether these are all of the order's tickets.
+function M.select(tx, order, action, choice)
+    local obstacle = order_obstacle(tx, order, action)
+    if obstacle then words.reject(order, "DENIED", obstacle) end
+    local places, count, total = {}, 0, 0
+    for _, entry in ipairs(list_places(tx, order)) do
+        total = total + entry.place.count
+        if choice == "all" or choice == entry.value and count == 0 then
+            if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end
+            places[#places + 1] = M.part_of(entry.place, choice == "all" and entry.place.count or 1)
+            count = count + places[#places].count
+        end
+    end
+    if count == 0 then words.reject(order, "NOTFOUND", "no_ticket") end
+    return places, count, count == total
+end
+
+--- Returns the choices for a form's field `tickets`. The list is empty if the action is not possible.
+---@param tx Tx
+---@param order Order
+---@param action string
+---@return { value: string, label: Label }[]
+function M.choices(tx, order, action)
+    local choices = json.list {}
+    if order_obstacle(tx, order, action) then return choices end
+    local list, all_allowed = list_places(tx, order), true
+    local spans_events = list[1].place.event ~= list[#list].place.event
+    for _, entry in ipairs(list) do
+        local place = entry.place
+        all_allowed = all_allowed and not entry.obstacle
+        if not entry.obstacle and #choices < CHOICES_MAX then
+            local label = place.area and ("1 × %s %s"):format(place.label, place.type or "") or place.label
+            choices[#choices + 1] = { value = entry.value,
+                label = spans_events and M.format_time(place.event.starts_at, place.event) .. " · " .. label or label }
+        end
+    end
+    if all_allowed and (#list > 1 or list[1].place.count > 1) then
+        table.insert(choices, 1, { value = "all", label = words.label "all" })
+    end
+    return (all_allowed or action ~= "change") and choices or json.list {}
+end
+
+--- Returns the text that states an action's terms above its form.
+---@param tx Tx
+---@param order Order
+---@param action string
+---@return Label
+function M.describe(tx, order, action)
+    local earliest
+    for _, place in ipairs(order.seats) do
+        local is_open = M.deadline(tx, place.event) > tx.now
+        if is_open and (not earliest or place.event.starts_at < earliest.starts_at) then earliest = place.event end
+    end
+    local fee = tx.plugin.settings[action .. "_fee"] or 0
+    return words.label({ action .. "_text", "deadline", fee > 0 and "fee" or nil },
+        { deadline = M.format_time(M.deadline(tx, earliest), earliest), fee = money.format(fee, order.currency) })
+end
+
+return M
