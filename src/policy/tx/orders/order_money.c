@@ -76,14 +76,15 @@ void money_record(lua_State *L, const struct effect *f)
     struct store *s = vm_store(L);
     uint32_t serial = ledger_count(s) + 1;
     do_effect(L, f);
-    if (f->code == LEDGER_SALE || f->code == LEDGER_TRANSFER_OUT || !vm_of(L)->active.hooks ||
+    enum hook hook = f->code == LEDGER_PAYMENT ? HOOK_PAY : HOOK_REFUND;
+    if (f->code == LEDGER_SALE || f->code == LEDGER_TRANSFER_OUT || !hooks_exist(vm_of(L), hook) ||
         store_order(s, f->id) == NULL) {
         return;
     }
     int top = lua_gettop(L);
     object_push_order(L, f->id);
     money_push_entry(L, serial);
-    hooks_run(L, f->code == LEDGER_PAYMENT ? HOOK_PAY : HOOK_REFUND, top + 1, NULL, top + 2);
+    hooks_run(L, hook, top + 1, NULL, top + 2);
     lua_settop(L, top);
 }
 
