@@ -102,7 +102,8 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             : allowed_find(o->allowed, call->url, &url, &ca, e); /* always fails */
+                             /* This always fails. */
+                             : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
 
 static void cancel_call(void *arg, uint64_t id)

@@ -22,8 +22,8 @@ struct outgoing_options {
     const struct config_outgoing *config;
     struct service *service;
     struct scripts *scripts;
-    const char *dir;        /* the node's data directory */
-    const char *venue_zone; /* as in policy_options */
+    const char *dir;        /* The node's data directory. */
+    const char *venue_zone; /* The venue's time zone, as in policy_options. */
 };
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
 /* Starts the webhooks. It blocks, so call it before the event loop runs. */
@@ -33,6 +33,7 @@ void outgoing_stop(struct outgoing *o);
 /* Cancels open requests and frees `o`, which may be NULL. Call it before the scripts are freed,
  * because their callbacks run. The event loop must then run once more to close the handles. */
 void outgoing_free(struct outgoing *o);
-void outgoing_metrics(void *arg, struct buf *out); /* `arg` is the struct outgoing */
+/* Appends the delivery metrics. `arg` is the struct outgoing. */
+void outgoing_metrics(void *arg, struct buf *out);
 
 #endif

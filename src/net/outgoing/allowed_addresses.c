@@ -7,7 +7,7 @@
 #include "base/text.h"
 
 struct url_parts {
-    char *scheme, *host, *port, *path; /* allocated by libcurl; NULL if absent */
+    char *scheme, *host, *port, *path; /* Allocated by libcurl, or NULL if absent. */
 };
 
 struct allowed_address {

@@ -12,7 +12,8 @@
 
 struct allowed_addresses;
 
-struct allowed_addresses *allowed_new(void); /* returns NULL if out of memory */
+/* Returns an empty allowlist, or NULL if memory runs out. */
+struct allowed_addresses *allowed_new(void);
 void allowed_free(struct allowed_addresses *a);
 /* Adds an address. `ca` is a file with the only CA to trust for it, or NULL for the system's CAs.
  * Returns ERR_BADARG if the URL is invalid. */

@@ -20,7 +20,7 @@ struct http_client {
     CURLM *multi;
     struct env_timer *timer;
     struct http_transfer *transfers;
-    unsigned scripts; /* number of open requests from scripts */
+    unsigned scripts; /* The number of open requests from scripts. */
     uint64_t next_id;
 };
 
@@ -28,7 +28,7 @@ struct watched_socket {
     uv_poll_t poll;
     struct http_client *client;
     curl_socket_t socket;
-    int events; /* the UV_READABLE and UV_WRITABLE bits that libcurl waits for */
+    int events; /* The UV_READABLE and UV_WRITABLE bits that libcurl waits for. */
 };
 
 /* ---- Finishing requests ---------------------------------------------------------------------- */
@@ -63,7 +63,8 @@ static void end_finished(struct http_client *c)
     int left;
     for (CURLMsg *m; (m = curl_multi_info_read(c->multi, &left)) != NULL;) {
         struct http_transfer *t = NULL;
-        CURLcode rc = m->data.result; /* `m` is freed together with its handle */
+        /* Copy the result, because `m` is freed together with its handle. */
+        CURLcode rc = m->data.result;
         if (m->msg == CURLMSG_DONE &&
             curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK) {
             end_transfer(t, rc);
@@ -148,7 +149,7 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     }
     w = w != NULL ? w : watch_new(c, s);
     if (w == NULL) {
-        return -1; /* libcurl fails the requests */
+        return -1; /* This makes libcurl fail the requests. */
     }
     w->events =
         (what != CURL_POLL_OUT ? UV_READABLE : 0) | (what != CURL_POLL_IN ? UV_WRITABLE : 0);

@@ -22,6 +22,7 @@ void http_client_free(struct http_client *c);
 /* Starts a request. See outgoing_sink.call for the errors. */
 int http_client_call(struct http_client *c, const struct http_call *call, uint64_t *id,
                      struct error *e);
-void http_client_cancel(struct http_client *c, uint64_t id); /* the callback does not run */
+/* Cancels a request without calling its callback. */
+void http_client_cancel(struct http_client *c, uint64_t id);
 
 #endif

@@ -129,13 +129,15 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
  * would add. */
 static int add_headers(struct http_transfer *t, const struct http_call *call, struct error *e)
 {
-    int code = add_header(t, "Expect:", e); /* saves the round trip for 100 Continue */
+    /* An empty Expect header saves the round trip for 100 Continue. */
+    int code = add_header(t, "Expect:", e);
     bool typed = false;
     for (const char *const *h = call->headers; code == 0 && h != NULL && *h != NULL; h++) {
         typed = typed || text_ieq(span_make(*h, strcspn(*h, ":")), span_of("content-type"));
         code = add_given_header(t, *h, e);
     }
-    return code != 0 || typed ? code : add_header(t, "Content-Type:", e); /* no default */
+    /* An empty Content-Type header suppresses libcurl's default. */
+    return code != 0 || typed ? code : add_header(t, "Content-Type:", e);
 }
 
 /* Sets the trusted CAs. The system's CAs are loaded on demand from their directory, because parsing
@@ -208,7 +210,8 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     (void)curl_easy_setopt(easy, CURLOPT_CURLU, t->url);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     (void)curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    (void)curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores the environment */
+    /* An empty proxy also overrides the proxy environment variables. */
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     /* Without this, a request that ends during name resolution blocks the event loop until the
@@ -277,7 +280,8 @@ static uint64_t retry_after_ms(CURL *easy)
         return 0;
     }
     if (value[strspn(value, "0123456789")] == 0) {
-        unsigned long long seconds = strtoull(value, NULL, 10); /* saturates on overflow */
+        /* On overflow, strtoull() returns the largest value. */
+        unsigned long long seconds = strtoull(value, NULL, 10);
         return (seconds < UINT32_MAX ? seconds : UINT32_MAX) * 1000;
     }
     time_t until = curl_getdate(value, NULL);

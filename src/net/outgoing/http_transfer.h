@@ -16,13 +16,13 @@ struct http_transfer {
     CURLU *url;
     struct curl_slist *headers;
     bool own, too_big;
-    bool head_ended;      /* the empty line after the response headers has arrived */
-    bool idempotent;      /* sending the request again does no harm */
-    bool resend_rejected; /* libcurl tried to send a non-idempotent request again */
+    bool head_ended;      /* The empty line after the response headers has arrived. */
+    bool idempotent;      /* Sending the request again does no harm. */
+    bool resend_rejected; /* libcurl tried to send a non-idempotent request again. */
     struct buf head, body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;
-    char name[160]; /* the method and URL, for error messages */
+    char name[160]; /* The method and URL, for error messages. */
     char why[CURL_ERROR_SIZE];
 };
 

@@ -25,23 +25,23 @@
 
 struct backlog_writer {
     struct env_job job;
-    bool busy, sync;  /* a job is running; that job syncs the file */
-    bool unsynced;    /* data was written after the last sync */
-    bool lost;        /* the entries between `kept` and the tail were lost */
-    bool overflowing; /* the tail is too large and is discarded when this entry ends */
-    bool mid_entry;   /* the current entry has messages and is not finished */
-    bool failing;     /* a write error was logged */
+    bool busy, sync;  /* Whether a job is running, and whether that job syncs the file. */
+    bool unsynced;    /* Data was written after the last sync. */
+    bool lost;        /* The entries between `kept` and the tail were lost. */
+    bool overflowing; /* The tail is too large, and is discarded when this entry ends. */
+    bool mid_entry;   /* The current entry has messages and is not finished. */
+    bool failing;     /* A write error has been logged. */
     struct buf tail, batch;
-    uint8_t head[RECORD_START_BYTES]; /* a HEAD record to write before the batch */
+    uint8_t head[RECORD_START_BYTES]; /* A HEAD record to write before the batch. */
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
-    uint64_t tail_totals[MESSAGE_KINDS]; /* message counts before the tail */
-    uint64_t has_checkpoint;             /* the index in the newest REACH record */
-    uint64_t oldest, next_id;            /* the lowest file ID that may exist; the next file's ID */
-    struct backlog_file file;            /* the batch's target file, before the write */
-    uint64_t full_id;                    /* the previous file if it needs a sync, otherwise 0 */
-    bool named;                          /* a file was created, so the directory needs a sync */
-    uint64_t remove_end;                 /* the job removes the files below this ID */
+    uint64_t tail_totals[MESSAGE_KINDS]; /* The number of messages of each kind before the tail. */
+    uint64_t has_checkpoint;             /* The log index in the newest REACH record. */
+    uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
+    struct backlog_file file; /* The file that the batch goes to, as it was before the write. */
+    uint64_t full_id;         /* The previous file's ID if it needs a sync, or else 0. */
+    bool named;               /* A file was created, so the directory needs a sync. */
+    uint64_t remove_end;      /* The job removes the files below this ID. */
     int code;
     struct error error;
 };
@@ -139,7 +139,7 @@ static void job_done(struct env_job *job)
     w->oldest = w->remove_end;
     log_write_state(w);
     if (w->code == 0) {
-        if (wrote) { /* older files may have been dropped meanwhile, but never the newest */
+        if (wrote) { /* Older files may have been dropped in the meantime, but never the newest. */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached;
         }
@@ -208,7 +208,7 @@ static void next_job(struct backlog *b, bool sync)
         choose_file(b);
         w->batch = w->tail;
         w->tail = empty;
-        w->lost = false; /* set again if this write fails */
+        w->lost = false; /* It is set again if this write fails. */
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -370,7 +370,8 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     bool none = b->count == 0;
     b->reached = none ? applied : b->reached;
     w->kept = w->has_checkpoint = w->tail_from = b->reached;
-    w->unsynced = w->named = !none; /* the previous process may have been killed before it synced */
+    /* The previous process may have been killed before it synced. */
+    w->unsynced = w->named = !none;
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);
     return 0;

@@ -72,7 +72,7 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
     if (out->record == RECORD_HEAD) {
         out->from = reader_varint(r);
         out->unknown = reader_varint(r);
-        for (int i = 0; i < MESSAGE_KINDS; i++) { /* older versions wrote fewer kinds */
+        for (int i = 0; i < MESSAGE_KINDS; i++) { /* Older versions wrote fewer kinds. */
             out->totals[i] = reader_left(r) > 0 ? reader_varint(r) : 0;
         }
         return !r->failed;
@@ -179,7 +179,7 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head, e);
     if (code == 0 && whole) {
         read_rest(span_make(bytes, got), head, f, reached, totals);
-        /* remove a torn write */
+        /* Remove a torn write from the end of the file. */
         code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }
     mem_free(bytes);

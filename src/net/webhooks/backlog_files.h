@@ -11,12 +11,13 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    RECORD_HEAD = 1, /* from, unknown, and the number of earlier messages of each kind */
-    RECORD_MESSAGE,  /* index, number, event, kind, body */
-    RECORD_REACH     /* index, optional time; all messages up to that index precede it */
+    RECORD_HEAD = 1, /* Holds `from`, `unknown` and the number of earlier messages of each kind. */
+    RECORD_MESSAGE,  /* Holds a message's index, number, event, kind and body. */
+    /* Holds a log index and an optional time. All messages up to that index precede this record. */
+    RECORD_REACH
 };
-#define RECORD_HEAD_BYTES  12  /* length and hash */
-#define RECORD_START_BYTES 160 /* upper bound for a HEAD record */
+#define RECORD_HEAD_BYTES  12  /* The size of a record's length and hash. */
+#define RECORD_START_BYTES 160 /* An upper bound for the size of a HEAD record. */
 
 struct backlog_file {
     uint64_t id, from, unknown, bytes;
@@ -25,12 +26,13 @@ struct backlog_file {
 
 /* A decoded record. The message body points into the input. */
 struct backlog_entry {
-    /* 0 if the record is incomplete (`wanted` is its size) or damaged (`wanted` is 0) */
+    /* The kind of record. It is 0 if the record is incomplete (`wanted` is then its size) or
+     * damaged (`wanted` is then 0). */
     int record;
     size_t wanted;
     uint64_t from, unknown;
     uint64_t totals[MESSAGE_KINDS];
-    struct change_message message; /* a REACH record sets only `index` and `time_ms` */
+    struct change_message message; /* A REACH record sets only `index` and `time_ms`. */
 };
 
 void record_put_head(struct buf *b, const struct backlog_file *f);
@@ -46,12 +48,12 @@ struct backlog {
     char dir[4096];
     void (*grown)(void *arg);
     void *arg;
-    struct backlog_file *files; /* oldest first; writes go to the last one */
+    struct backlog_file *files; /* The files, oldest first. Writes go to the last one. */
     size_t count;
-    uint64_t totals[MESSAGE_KINDS]; /* the number of messages ever added, by kind */
+    uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
-    bool damaged;                  /* the newest file is damaged and must not be extended */
-    struct backlog_writer *writer; /* private to backlog.c */
+    bool damaged;                  /* The newest file is damaged and must not be extended. */
+    struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };
 
 #define BACKLOG_PATH_BYTES 4400

@@ -155,7 +155,7 @@ static void decode_chunk(struct backlog_reading *r)
         handle_record(r, &entry);
     }
     p->wanted = at == 0 ? entry.wanted : 0;
-    bool is_shorter = at == 0 && r->got < r->len; /* the file has shrunk */
+    bool is_shorter = at == 0 && r->got < r->len; /* The file has shrunk. */
     if (is_shorter || (at < r->got && entry.wanted == 0)) {
         skip_file(r->backlog, p);
     }

@@ -5,13 +5,13 @@
 #include "net/webhooks/backlog.h"
 
 struct backlog_cursor {
-    uint64_t index;  /* all entries before this one have been read */
-    uint32_t number; /* the next message of that entry; UINT32_MAX if all have been read */
+    uint64_t index;  /* All log entries before this one have been read. */
+    uint32_t number; /* The next message of that entry, or UINT32_MAX if all have been read. */
     uint64_t file, at;
-    uint64_t time_ms; /* of the messages that follow, from the last REACH record */
-    size_t wanted;    /* the size of the next record if it exceeds one read, otherwise 0 */
+    uint64_t time_ms; /* The time of the messages that follow, from the last REACH record. */
+    size_t wanted;    /* The size of the next record if it exceeds one read, or else 0. */
     bool begun, jumped;
-    uint64_t totals[MESSAGE_KINDS]; /* the number of messages before the cursor, by kind */
+    uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */
 };
 /* Positions the cursor after the entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
@@ -25,7 +25,7 @@ struct backlog_handlers {
      * which has not advanced yet, and the entry m->index are in no file. Only m->index is set in
      * that case. */
     void (*message)(void *arg, const struct change_message *m, bool missed);
-    void (*done)(void *arg); /* called once, after the cursor has advanced */
+    void (*done)(void *arg); /* Called once, after the cursor has advanced. */
 };
 
 /* Reads about BACKLOG_READ_BYTES on a worker. The cursor must stay valid until `done` is called.

@@ -52,9 +52,9 @@ static void put_head(struct buf *b, const char *type, uint64_t time_ms)
 /* The seats of one order that one effect changed. */
 struct order_change {
     const struct order *order; /* NULL before the first change */
-    uint32_t event;            /* the event's number, or 0 for several events */
-    bool same_seats;           /* the order's seats did not change */
-    struct buf freed;          /* comma-separated JSON objects with event, seat and count */
+    uint32_t event;            /* The event's number, or 0 for several events. */
+    bool same_seats;           /* The order's seats did not change. */
+    struct buf freed;          /* The released places, as comma-separated JSON objects. */
 };
 
 struct message_builder {
@@ -63,10 +63,11 @@ struct message_builder {
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
-    uint32_t ledger_first, ledger_count; /* the ledger entries that this log entry adds */
-    struct buf removed;   /* length-prefixed IDs of removed events, whose messages come last */
-    struct buf offers;    /* length-prefixed IDs of the holds that a waiting list offered */
-    struct buf check_ins; /* length-prefixed JSON objects, whose messages follow those of orders */
+    uint32_t ledger_first, ledger_count; /* The ledger entries that this log entry adds. */
+    struct buf removed; /* The length-prefixed IDs of removed events, whose messages come last. */
+    struct buf offers;  /* The length-prefixed IDs of the holds that a waiting list offered. */
+    /* The check-ins as length-prefixed JSON objects. Their messages follow those of orders. */
+    struct buf check_ins;
     struct order_acts acts;
     struct order_change change;
     struct buf body;
@@ -189,7 +190,7 @@ static void put_freed(struct buf *b, const struct change *c)
     bool area = (c->number & PLACE_AREA) != 0;
     uint32_t number = c->number & ~PLACE_AREA;
     if (chart == NULL || number >= (area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* the event was removed, or its chart was replaced */
+        return; /* The event was removed, or its chart was replaced. */
     }
     if (b->len > 0) {
         buf_put_u8(b, ',');
@@ -328,7 +329,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     struct entry_tx tx;
     struct error e;
     if (entry_open(&r, entry.data, entry.len, &head, &e) != 0) {
-        return true; /* not a store entry */
+        return true; /* This log entry has no transactions for the store. */
     }
     t.time_ms = head.time_ms;
     t.ledger_first = ledger_committing(s, &t.ledger_count);

@@ -33,13 +33,15 @@ enum message_kind {
         MESSAGE_KINDS
 };
 
-int message_kind_parse(struct span word); /* returns -1 if the word is unknown */
+int message_kind_parse(struct span word); /* Returns the message kind that `word` names, or -1. */
 
 struct change_message {
-    uint64_t index;   /* of the entry */
-    uint64_t time_ms; /* of the entry; 0 if the backlog file does not record it */
-    uint32_t number;  /* position in the entry, from 0; filtered messages count too */
-    uint32_t event;   /* the event's number, or 0 for several; orders the delivery */
+    uint64_t index;   /* The index of the log entry that caused the message. */
+    uint64_t time_ms; /* That entry's time, or 0 if the backlog file does not record it. */
+    uint32_t number;  /* The position in the entry, from 0. Filtered messages count too. */
+    /* The event's number, or 0 for several events. The messages of one event are delivered in
+     * order. */
+    uint32_t event;
     uint8_t kind;
     struct span body;
 };

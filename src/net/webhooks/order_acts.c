@@ -13,7 +13,7 @@
  * message of its own. */
 struct order_act {
     uint32_t transaction;
-    uint8_t effect; /* enum effect_kind, or ACT_STEP */
+    uint8_t effect; /* An enum effect_kind, or ACT_STEP. */
     struct span order, metadata, patch;
     uint64_t booked_ms;
     int64_t price;
@@ -96,7 +96,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
         put_act(a, f->kind, f->id2);
         break;
     case EFFECT_RESEAT:
-        /* in a swap, the first order gives up its seats and gets the new ones last */
+        /* In a swap, the first order gives up its seats first and gets the new ones last. */
         if (f->id2.len > 0) {
             put_act(a, ACT_STEP, f->id);
             put_act(a, f->kind, f->id2);
@@ -124,7 +124,8 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     if (b->failed) {
         return o;
     }
-    struct order *copy = (struct order *)(void *)b->data; /* malloc aligns the buffer */
+    /* The cast is safe, because malloc() aligns the buffer. */
+    struct order *copy = (struct order *)(void *)b->data;
     copy->price = act->has_price ? act->price : o->price;
     copy->booked_ms = act->booked_ms != 0 ? act->booked_ms : o->booked_ms;
     copy->metadata_len = (uint32_t)metadata.len;

@@ -8,14 +8,14 @@
 #include "store/store.h"
 
 struct order_acts {
-    struct buf list;       /* the encoded acts; see order_acts.c */
-    struct buf amended[2]; /* copies of a struct order with its trailing data, used in turn */
+    struct buf list;       /* The recorded effects on orders, encoded by order_acts.c. */
+    struct buf amended[2]; /* Two copies of a struct order with its trailing data, used in turn. */
     uint32_t transaction;
-    size_t begin; /* the offset in `list` of the current transaction */
-    size_t taken; /* the offset after the act that acts_find_cause() last returned */
+    size_t begin; /* The offset in `list` of the current transaction. */
+    size_t taken; /* The offset after the effect that acts_find_cause() last returned. */
 };
 
-void acts_begin(struct order_acts *a); /* starts the next transaction */
+void acts_begin(struct order_acts *a); /* Starts recording the effects of the next transaction. */
 void acts_put(struct order_acts *a, const struct effect *f);
 /* Returns the effect that produced this version of an order. `same_seats` means that the seats did
  * not change. Returns 0 for an effect that names no order, and ACT_STEP for an intermediate version
@@ -25,6 +25,7 @@ void acts_put(struct order_acts *a, const struct effect *f);
  * It is valid until the next call. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o);
 #define ACT_STEP 0xff
-bool acts_free(struct order_acts *a); /* returns false if acts were lost for lack of memory */
+/* Frees the records. Returns false if any were lost for lack of memory. */
+bool acts_free(struct order_acts *a);
 
 #endif

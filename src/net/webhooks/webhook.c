@@ -21,7 +21,7 @@
 
 /* After this many consecutive failures the receiver is considered down. */
 #define FAILS_MAX 3
-#define MISSED    UINT32_MAX /* the message number of a `missed` message */
+#define MISSED    UINT32_MAX /* The message number of a notice that messages were missed. */
 
 struct webhook_post {
     struct webhook_post *next;
@@ -38,15 +38,15 @@ struct webhook_post {
 struct webhook {
     struct webhook_options o;
     unsigned kinds;
-    uint64_t cluster_id; /* part of every message ID */
+    uint64_t cluster_id; /* The cluster's ID, which is part of every message ID. */
     bool sending, ended;
     struct backlog_cursor cursor;
     struct backlog_reading *reading;
     QUEUE(struct webhook_post) window;
-    uint64_t lost; /* the entry of a message dropped for lack of memory, or 0 */
+    uint64_t lost; /* The log index of a message that was dropped for lack of memory, or 0. */
     size_t count, bytes, in_flight;
-    unsigned fails;    /* consecutive failures */
-    uint64_t pause_ms; /* nothing is sent before this time */
+    unsigned fails;    /* The number of consecutive failures. */
+    uint64_t pause_ms; /* Nothing is sent before this time. */
     struct env_timer *timer;
     uint64_t messages, sent, failed, last_ms;
     char last_text[ERROR_MESSAGE_BYTES];
@@ -114,7 +114,7 @@ static void on_read(void *arg)
 {
     struct webhook *w = arg;
     w->reading = NULL;
-    if (w->lost != 0) { /* a message was dropped for lack of memory, so read them again */
+    if (w->lost != 0) { /* A message was dropped for lack of memory, so read the messages again. */
         webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
     } else {
         resume_sending(w);

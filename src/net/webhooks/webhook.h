@@ -21,28 +21,32 @@ struct webhook_options {
     struct cluster *cluster;
 };
 
-struct webhook *webhook_new(const struct webhook_options *o); /* returns NULL if out of memory */
+/* Creates a webhook that is not sending yet. Returns NULL if memory runs out. */
+struct webhook *webhook_new(const struct webhook_options *o);
 void webhook_free(struct webhook *w);
-unsigned webhook_kinds(const struct webhook *w); /* a bit mask of enum message_kind */
+/* Returns the kinds that the webhook subscribes to, as a bit mask of enum message_kind. */
+unsigned webhook_kinds(const struct webhook *w);
 
 /* Starts sending the messages after the entry `index`. */
 void webhook_begin(struct webhook *w, uint64_t index);
-void webhook_end(struct webhook *w);   /* stops sending and cancels open requests */
-void webhook_wake(struct webhook *w);  /* call it when the backlog has grown */
-void webhook_retry(struct webhook *w); /* retries immediately, ignoring the backoff */
+void webhook_end(struct webhook *w);  /* Stops sending, and cancels open requests. */
+void webhook_wake(struct webhook *w); /* Notifies the webhook that the backlog has grown. */
+/* Retries failed messages immediately, ignoring the backoff. */
+void webhook_retry(struct webhook *w);
 
 struct webhook_state {
-    bool sending;       /* this node is sending */
-    bool ended;         /* the receiver responded with 410 */
-    bool failing;       /* the receiver, or one message, failed several times in a row */
-    uint64_t delivered; /* everything up to this entry is delivered */
-    uint64_t messages;  /* messages read so far; if it changes, `delivered` is worth saving */
+    bool sending;       /* This node is sending the webhook's messages. */
+    bool ended;         /* The receiver responded with 410. */
+    bool failing;       /* The receiver, or one message, failed several times in a row. */
+    uint64_t delivered; /* All messages up to this log index have been delivered. */
+    /* The number of messages read so far. If it changes, `delivered` is worth saving. */
+    uint64_t messages;
     uint64_t waiting;
-    uint64_t since_ms;     /* the time of the oldest undelivered message, or 0 */
-    uint64_t next_ms;      /* the time of the next attempt; 0 for now or never */
-    uint64_t last_ms;      /* the time of the last response or error, or 0 */
-    const char *last;      /* its status or cause, such as "204" */
-    uint64_t sent, failed; /* successful and failed attempts since the node started */
+    uint64_t since_ms;     /* The time of the oldest undelivered message, or 0. */
+    uint64_t next_ms;      /* The time of the next attempt, or 0 for now or never. */
+    uint64_t last_ms;      /* The time of the last response or error, or 0. */
+    const char *last;      /* The last response's status or error, such as "204". */
+    uint64_t sent, failed; /* The successful and failed attempts since the node started. */
 };
 void webhook_state(const struct webhook *w, struct webhook_state *out);
 

@@ -9,7 +9,9 @@
 #define WEBHOOK_KEY_BYTES_MAX 80
 
 struct webhook_checkpoint {
-    uint64_t index, ended_ms; /* ended_ms is 0 unless the webhook was stopped by a 410 */
+    /* The last delivered log index, and the time at which a 410 response stopped the webhook, or
+     * 0. */
+    uint64_t index, ended_ms;
 };
 
 struct tracked_webhook {
@@ -18,7 +20,9 @@ struct tracked_webhook {
     const struct config_webhook *config;
     char key[WEBHOOK_KEY_BYTES_MAX], retry_key[WEBHOOK_KEY_BYTES_MAX];
     bool ended;
-    uint64_t ended_ms, retried; /* `retried` is the last value of retry_key acted on */
+    /* The time at which the webhook was stopped, and the last value of retry_key that was acted
+     * on. */
+    uint64_t ended_ms, retried;
     /* The newest committed checkpoint, and the state that it recorded. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
     uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;

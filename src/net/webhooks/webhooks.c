@@ -17,7 +17,7 @@
 #include "net/webhooks/webhook_checkpoint.h"
 
 #define TICK_MS 1000
-#define SOON_MS 20 /* the poll interval while a new leader is not ready yet */
+#define SOON_MS 20 /* The poll interval while a new leader is not ready yet. */
 
 struct webhooks {
     struct webhooks_options o;
@@ -26,7 +26,7 @@ struct webhooks {
     size_t count;
     unsigned kinds;
     int role;
-    uint64_t first; /* a webhook without a checkpoint starts after this entry */
+    uint64_t first; /* A webhook without a checkpoint starts after this log index. */
     struct env_timer *timer;
     bool stopped;
 };
@@ -307,7 +307,8 @@ void webhooks_stop(struct webhooks *w)
 void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        service_cancel(w->o.service, &w->list[i].request); /* a checkpoint may be pending */
+        /* The write of a checkpoint may be pending. */
+        service_cancel(w->o.service, &w->list[i].request);
         webhook_free(w->list[i].webhook);
         buf_free(&w->list[i].text);
     }

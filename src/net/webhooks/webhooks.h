@@ -15,12 +15,13 @@ struct webhooks;
 
 struct webhooks_options {
     struct env *env;
-    const struct config_outgoing *config; /* must outlive the webhooks, like all options */
-    const char *venue_zone;               /* as in policy_options */
+    /* The configuration, which must outlive the webhooks, like all options. */
+    const struct config_outgoing *config;
+    const char *venue_zone; /* The venue's time zone, as in policy_options. */
     struct http_client *client;
     struct service *service;
     struct cluster *cluster;
-    const char *dir; /* the node's data directory */
+    const char *dir; /* The node's data directory. */
 };
 /* Opens the backlog and starts the webhooks. It blocks, so call it before the event loop runs. */
 int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct error *e);
