@@ -32,6 +32,7 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     const ticket = `${SHOP}/orders/${held.order}`, payment = new URL(page.url());
     assert.deepEqual([[...payment.searchParams], payment.hash], [[["order", held.order], ["back", ticket]], ""]);
     await page.getByRole("button", { name: "Pay" }).click();
+    await page.getByRole("button", { name: "Pay now" }).click();
     await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
     assert.equal(page.url(), ticket);
     const order = await command("order", { order: held.order });
