@@ -115,6 +115,10 @@ local function set_payment(tx, req)
         attempt.data = json.decode(helpers.merge_text(attempt.data and json.encode(attempt.data),
             helpers.object_text(req.data, "data")))
     end
+    if req.resolved then
+        if attempt.status ~= "unmatched" then reject("CONFLICT", nil, "only an unmatched attempt can be resolved") end
+        attempt.resolved = true
+    end
     if req.ttl and attempt.status == "open" then attempt.expires_at = expiry_of(tx, attempt.started_at, req.ttl) end
     attempts.save(tx, attempt)
     if req.ttl then attempts.update_locks(tx, attempt) end
@@ -146,7 +150,13 @@ local function expire_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
     if attempt.status ~= "open" then return response_of(attempt, true) end
-    attempts.close(tx, attempt, req.failed and "failed" or "expired")
+    if not req.discard then
+        attempts.close(tx, attempt, req.failed and "failed" or "expired")
+    elseif attempt.reference then
+        reject("CONFLICT", "leave out --discard", "an attempt that has a reference can still be paid, so it is kept")
+    else
+        attempts.discard(tx, attempt)
+    end
     return response_of(attempt)
 end
 
@@ -162,15 +172,18 @@ local function payment_by_id_or_reference(tx, req)
 end
 
 local function list_payments(tx, req)
-    if req.order and req.open then reject("BADARG", nil, "an order cannot be combined with --open") end
+    if req.order and req.open or req.unmatched and (req.order or req.open) then
+        reject("BADARG", nil, "give only one of an order, --open and --unmatched")
+    end
     if req.open then check_provider(req.open) end
     if not req.order and not req.open and tx.user.access == "client" then
         reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
     end
-    local page = attempts.list(tx, { order = req.order, open_at = req.open }, req.after, PAGE_ROWS)
+    local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched }, req.after,
+        PAGE_ROWS)
     local is_full = #page == PAGE_ROWS
     return helpers.list(page, is_full, is_full and ("payments%s --after %s")
-        :format(req.open and " --open " .. req.open or "", page[#page].payment))
+        :format(req.open and " --open " .. req.open or req.unmatched and " --unmatched" or "", page[#page].payment))
 end
 
 --- Returns what the buyer may know about the order's newest attempt, or about the newest open one if there is any.
@@ -226,11 +239,13 @@ return {
             { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },
             { "ttl", "duration", help = "how long from now an open attempt lasts" },
             { "data", "json", help = "fields to merge into the attempt's `data`; do not store personal data there" },
+            { "resolved", "bool", help = "record that an unmatched payment was dealt with, so `doctor` omits it" },
         },
         errors = {
             BADARG = "The reference, the duration or the data is invalid.",
             NOTFOUND = NO_ATTEMPT,
-            CONFLICT = "The attempt already has another reference, or another attempt has this one.",
+            CONFLICT = "The attempt already has another reference, another attempt has this one, or `--resolved` is "
+                .. "given for an attempt that is not unmatched.",
         },
         run = set_payment,
         again = show_payment,
@@ -277,8 +292,11 @@ return {
             earlier expiry time, but the buyer gets up to five minutes to try again. An attempt that is no longer open
             is returned with `"already": true`.]],
         args = { PAYMENT },
-        options = { { "failed", "bool", help = "record that the payment was declined or abandoned" } },
-        errors = { NOTFOUND = NO_ATTEMPT },
+        options = {
+            { "failed", "bool", help = "record that the payment was declined or abandoned" },
+            { "discard", "bool", help = "delete an attempt that got no checkout, so that it does not count" },
+        },
+        errors = { NOTFOUND = NO_ATTEMPT, CONFLICT = "`--discard` is given for an attempt that has a reference." },
         run = expire_payment,
         again = show_payment,
     },
@@ -304,10 +322,11 @@ return {
         args = { { "order", "string", optional = true, meta = "ORDER", help = "only this order's attempts" } },
         options = {
             { "open", "string", meta = "PROVIDER", help = "only the open attempts at this provider" },
+            { "unmatched", "bool", help = "only the unmatched attempts that are not resolved" },
             { "after", "string", meta = "PAYMENT", help = "continue the list after this attempt" },
         },
         errors = {
-            BADARG = "The provider's name is invalid, or an order is combined with `--open`.",
+            BADARG = "The provider's name is invalid, or more than one filter is given.",
             NOPERM = "A client named neither an order nor a provider.",
         },
         run = list_payments,

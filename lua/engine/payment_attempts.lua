@@ -7,6 +7,7 @@
 ---   \1payment:ID                         the attempt
 ---   \1payment-order:ORDER:ID             one key for each of its orders
 ---   \1payment-open:PROVIDER:ID           exists while it is open
+---   \1payment-unmatched:ID               exists while it is unmatched and not resolved
 ---   \1payment-ref:PROVIDER:REFERENCE     its ID, for each of its references
 local M = {}
 
@@ -28,8 +29,9 @@ local M = {}
 ---@field data? table What the caller stored with `set-payment`.
 ---@field received? { amount: integer, currency: string, reference: string }
 ---@field reason? string Why the money did not pay for the orders.
+---@field resolved? boolean Whether staff have dealt with an unmatched payment.
 
-local ATTEMPT_PREFIX = "\1payment:"
+local ATTEMPT_PREFIX, UNMATCHED_PREFIX = "\1payment:", "\1payment-unmatched:"
 local KEEP_MS = 400 * 86400000 -- Card payments can be disputed for about a year.
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
@@ -62,13 +64,13 @@ function M.find_reference(tx, provider, reference)
 end
 
 --- Returns up to `limit` attempts after the one with the ID `after`, oldest first.
----@param filter { order?: string, open_at?: string } An order's ID, or a provider to list its open attempts.
+---@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` selects a provider's open ones.
 ---@param after? string
 ---@param limit? integer
 ---@return Attempt[]
 function M.list(tx, filter, after, limit)
     local prefix = filter.order and order_prefix(filter.order) or filter.open_at and open_prefix(filter.open_at)
-        or ATTEMPT_PREFIX
+        or filter.unmatched and UNMATCHED_PREFIX or ATTEMPT_PREFIX
     local attempts = {}
     for _, key in ipairs(tx:keys(prefix, after and prefix .. after, limit)) do
         attempts[#attempts + 1] = M.find(tx, key:sub(#prefix + 1))
@@ -81,6 +83,7 @@ local function write(tx, attempt, keep)
     local id = attempt.payment
     tx:set(ATTEMPT_PREFIX .. id, keep and attempt)
     tx:set(open_prefix(attempt.provider) .. id, keep and attempt.status == "open" or nil)
+    if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, keep and not attempt.resolved or nil) end
     for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
         tx:set(reference_key(attempt.provider, reference), keep and id)
@@ -105,7 +108,8 @@ end
 --- Locks an order until its last open attempt expires, or unlocks it if it has none. A hold is extended to cover the
 --- lock. When the lock ends early, the hold returns to its earlier expiry time, but lasts long enough for another try.
 ---@param order Order
-function M.update_lock(tx, order)
+---@param retry_ms? integer The time for that try, if it is not the default.
+function M.update_lock(tx, order, retry_ms)
     local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
     for _, attempt in ipairs(M.list(tx, { order = order.id })) do
         if attempt.status == "open" and attempt.expires_at > (locked_until or tx.now) then
@@ -119,17 +123,19 @@ function M.update_lock(tx, order)
     tx:set_order_field(order, "payment_lock",
         locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry or nil } or nil)
     if is_held then
-        local expires_at = math.max(own_expiry, locked_until or math.min(order.expires_at, tx.now + RETRY_MS))
+        local retry_until = math.min(order.expires_at, tx.now + (retry_ms or RETRY_MS))
+        local expires_at = math.max(own_expiry, locked_until or retry_until)
         if expires_at ~= order.expires_at then tx:extend(order, expires_at, { rules = false }) end
     end
 end
 
 --- Updates the locks of all orders of an attempt.
 ---@param attempt Attempt
-function M.update_locks(tx, attempt)
+---@param retry_ms? integer As for `update_lock`.
+function M.update_locks(tx, attempt, retry_ms)
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
-        if order then M.update_lock(tx, order) end
+        if order then M.update_lock(tx, order, retry_ms) end
     end
 end
 
@@ -140,6 +146,14 @@ function M.close(tx, attempt, status)
     attempt.status, attempt.closed_at = status, tx.now
     M.save(tx, attempt)
     M.update_locks(tx, attempt)
+end
+
+--- Deletes an open attempt. It no longer counts toward an order's limit, so it must not prolong the hold either.
+---@param attempt Attempt
+function M.discard(tx, attempt)
+    attempt.status, attempt.closed_at = "failed", tx.now
+    write(tx, attempt, nil)
+    M.update_locks(tx, attempt, 1)
 end
 
 return M

@@ -65,6 +65,19 @@ describe("a payment attempt", function()
         h:refuses("start-payment $o --provider bank", { code = "LIMIT" })
     end)
 
+    it("can be discarded until it has a reference, and then neither counts nor prolongs the hold", function()
+        local h = house()
+        local expires_at = h:grants("order $o").expires_at
+        h:pass "9m"
+        for _ = 1, 21 do h:grants("expire-payment --discard " .. start(h), { status = "failed" }) end
+        h:grants("set-seats $o A3 A4", { expires_at = expires_at })
+        assert.same({}, h:grants "payments $o")
+        local payment = start(h)
+        h:grants("set-payment --reference cs_1 " .. payment)
+        h:refuses("expire-payment --discard " .. payment, { code = "CONFLICT" })
+        h:refuses("set-payment --resolved " .. payment, { code = "CONFLICT" })
+    end)
+
     it("does not affect an order that another attempt has paid when it expires", function()
         local h = house()
         local first, second = start(h), start(h)

@@ -2,6 +2,7 @@
 --- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
 local delivery_checks = node.require "node.delivery_checks"
+local payment_checks = node.require "node.payment_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 
@@ -409,6 +410,7 @@ return {
             rows[#rows + 1] = check_scripts(members)
             check_plugin_hosts(members, rows)
             delivery_checks.add(node, rows)
+            payment_checks.add(rows)
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_clients(status)

@@ -2,20 +2,25 @@
 
 local PERIOD_DEFAULT_MS = 30 * 86400000
 
---- Returns the names of the enabled plugins that can be reconciled.
-local function provider_names()
+--- Returns the names of the enabled plugins that can be reconciled, or only `wanted` if it is given.
+local function provider_names(wanted)
     local names = {}
     for _, one in ipairs(assert(usher.call "usher:commands")) do
-        names[#names + 1] = one.name:match "^(.+)%-reconcile$"
+        local name = one.name:match "^(.+)%-reconcile$"
+        if not wanted or name == wanted then names[#names + 1] = name end
     end
     return names
 end
 
 local function reconcile(ctx, req)
-    local names, rows = req.provider and { req.provider } or provider_names(), json.list()
+    local names, rows = provider_names(req.provider), json.list()
+    if req.provider and #names == 0 then
+        return nil, ("'%s' is not an enabled plugin that can be reconciled"):format(req.provider), "NOTFOUND",
+            "see `usher plugin list`"
+    end
     local from, to = req.from or (req.to or now()) - PERIOD_DEFAULT_MS, req.to or now()
-    if #names == 0 then return nil, "no enabled plugin can be reconciled", "NOTFOUND", "see `usher plugin list`" end
     if from >= to then return nil, "--from must be before --to", "BADARG" end
+    if #names == 0 then ctx:progress "no enabled plugin can be reconciled, so there is nothing to compare" end
     for _, name in ipairs(names) do
         local result, message, code = usher.call(name .. "-reconcile", { from, to, record = req.record })
         if not result then return nil, ("cannot reconcile %s: %s"):format(name, message), code end
@@ -43,7 +48,7 @@ return {
         },
         errors = {
             BADARG = "The period is empty.",
-            NOTFOUND = "No enabled plugin can be reconciled, or the named one cannot.",
+            NOTFOUND = "The named plugin is not enabled, or cannot be reconciled.",
         },
         run = reconcile,
     },

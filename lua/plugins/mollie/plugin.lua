@@ -4,15 +4,18 @@ local url = require "usher.url"
 
 -- ---- Requests ----
 
---- Sends a request and returns the decoded response. Raises an error unless it succeeded.
-local function request(ctx, method, path, body, idempotency_key)
+--- Sends a request and returns the decoded response, or nil, an error message and the HTTP status.
+local function send(ctx, method, path, body, idempotency_key)
     local response = assert(http { method = method, url = ctx.settings.api .. path, body = body,
         headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Idempotency-Key"] = idempotency_key } })
     local is_json, decoded = pcall(json.decode, response.body)
     if response.status < 300 and is_json then return decoded end
     local reason = is_json and type(decoded) == "table" and decoded.detail or "no details"
-    error(("Mollie responded to %s %s with status %d: %s"):format(method, path, response.status, reason), 0)
+    return nil, ("Mollie responded to %s %s with status %d: %s"):format(method, path, response.status, reason),
+        response.status
 end
+
+local function request(...) return (assert(send(...))) end
 
 --- Calls `visit` for each object of a list, newest first, until it returns false.
 local function each(ctx, path, visit)
@@ -38,21 +41,31 @@ local function metadata_field(object, name) return type(object.metadata) == "tab
 -- ---- Payments ----
 
 local function start(ctx, attempt, checkout)
-    local payment = request(ctx, "POST", "/v2/payments", {
+    local payment, message, status = send(ctx, "POST", "/v2/payments", {
         amount = to_mollie(attempt.amount, attempt.currency), description = checkout.description,
         redirectUrl = checkout.return_url, webhookUrl = ctx.settings.webhooks and checkout.webhook_url or nil,
         metadata = { usher_payment = attempt.payment },
     }, attempt.payment)
+    if status == 422 then -- For example, no payment method accepts the amount, or Mollie cannot reach the webhook.
+        ctx.log.warn(message)
+        return nil, "the payment provider does not accept this payment; please contact the box office"
+    end
+    assert(payment, message)
     return { reference = payment.id, url = payment._links.checkout.href,
         expires_at = payment.expiresAt and time(payment.expiresAt) }
 end
 
 local STATUSES = { paid = "paid", expired = "expired", failed = "failed", canceled = "failed" }
 
+local function has_returns(payment)
+    return from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0
+end
+
 local function fetch(ctx, attempt)
     local payment = request(ctx, "GET", path_of(attempt.reference))
     return { status = STATUSES[payment.status] or "open", amount = from_mollie(payment.amount),
-        currency = payment.amount.currency, expires_at = payment.expiresAt and time(payment.expiresAt) }
+        currency = payment.amount.currency, has_returns = has_returns(payment),
+        expires_at = payment.expiresAt and time(payment.expiresAt) }
 end
 
 --- Cancels a payment. Mollie allows that only for some methods, and otherwise responds with an error.
@@ -64,8 +77,7 @@ local function each_payment(ctx, from, visit)
         local attempt = metadata_field(payment, "usher_payment")
         if payment.status ~= "paid" or not attempt then return true end
         visit { reference = payment.id, attempt = attempt, amount = from_mollie(payment.amount),
-            currency = payment.amount.currency,
-            has_returns = from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0 }
+            currency = payment.amount.currency, has_returns = has_returns(payment) }
         return true
     end)
 end
@@ -108,6 +120,7 @@ return plugin(require("usher.payments").definition {
         webhooks = { "bool", default = true, help = "whether Mollie can reach the shop; if not, Usher only polls" },
     },
     secrets = { "key" },
+    ping = function(ctx) request(ctx, "GET", "/v2/payments?limit=1") end,
     start = start, fetch = fetch, cancel = cancel,
     -- The webhook is not signed. That is safe because it only names a payment, which is then fetched.
     webhook = function(_, req) return req.form.id end,

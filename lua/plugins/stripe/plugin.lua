@@ -8,8 +8,8 @@ local SESSION_MS = 35 * 60000 -- Stripe requires at least 30 minutes.
 
 -- ---- Requests ----
 
---- Sends a request and returns the decoded response. Raises an error unless it succeeded.
-local function request(ctx, method, path, fields, idempotency_key)
+--- Sends a request and returns the decoded response, or nil, an error message and the HTTP status.
+local function send(ctx, method, path, fields, idempotency_key)
     local query = url.query(fields or {})
     local response = assert(http {
         method = method, body = method == "POST" and query or nil,
@@ -20,8 +20,11 @@ local function request(ctx, method, path, fields, idempotency_key)
     local is_json, body = pcall(json.decode, response.body)
     if response.status == 200 and is_json then return body end
     local reason = is_json and type(body) == "table" and (body.error or {}).message or "no details"
-    error(("Stripe responded to %s %s with status %d: %s"):format(method, path, response.status, reason), 0)
+    return nil, ("Stripe responded to %s %s with status %d: %s"):format(method, path, response.status, reason),
+        response.status
 end
+
+local function request(...) return (assert(send(...))) end
 
 --- Calls `visit` for each object of a list, on all of its pages.
 local function each(ctx, path, filter, visit)
@@ -54,25 +57,33 @@ end
 -- ---- Payments ----
 
 local function start(ctx, attempt, checkout)
-    local session = request(ctx, "POST", "/v1/checkout/sessions", {
+    local session, message, status = send(ctx, "POST", "/v1/checkout/sessions", {
         mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
         success_url = checkout.return_url, cancel_url = checkout.return_url, expires_at = attempt.expires_at // 1000,
         -- Stripe allows no negative lines, so discounts and fees are all in one total.
         line_items = { { quantity = 1, price_data = { currency = attempt.currency:lower(),
             unit_amount = to_stripe(attempt.amount, attempt.currency),
-                product_data = { name = checkout.description } } } },
+            product_data = { name = checkout.description } } } },
         payment_intent_data = { description = checkout.description, metadata = { usher_payment = attempt.payment } },
     }, attempt.payment)
+    if status == 400 then -- For example, the amount is below Stripe's minimum.
+        ctx.log.warn(message)
+        return nil, "the payment provider does not accept this payment; please contact the box office"
+    end
+    assert(session, message)
     return { reference = session.id, url = session.url }
 end
 
+local function has_returns(charge) return charge.amount_refunded > 0 or charge.disputed end
+
 local function fetch(ctx, attempt)
     local session = request(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
-        { expand = { "payment_intent" } })
+        { expand = { "payment_intent.latest_charge" } })
     local intent = session.payment_intent or {}
     if session.payment_status == "paid" then
         return { status = "paid", reference = intent.id, currency = session.currency:upper(),
-            amount = from_stripe(session.amount_total, session.currency) }
+            amount = from_stripe(session.amount_total, session.currency),
+            has_returns = intent.latest_charge and has_returns(intent.latest_charge) }
     end
     if session.status == "expired" then return { status = "expired" } end
     -- A bank debit completes the session first, and succeeds or fails days later.
@@ -89,8 +100,7 @@ local function each_payment(ctx, from, visit)
         local attempt = (charge.metadata or {}).usher_payment
         if charge.status ~= "succeeded" or not attempt then return end
         visit { reference = charge.payment_intent, attempt = attempt, currency = charge.currency:upper(),
-            amount = from_stripe(charge.amount, charge.currency), has_returns = charge.amount_refunded > 0
-                or charge.disputed }
+            amount = from_stripe(charge.amount, charge.currency), has_returns = has_returns(charge) }
     end)
 end
 
@@ -154,6 +164,7 @@ return plugin(require("usher.payments").definition {
     settings = { api = { "url", default = "https://api.stripe.com", help = "the address of Stripe's API" } },
     secrets = { "key", "webhook_secret?" },
     ttl = function() return SESSION_MS end,
+    ping = function(ctx) request(ctx, "GET", "/v1/charges", { limit = 1 }) end,
     start = start, fetch = fetch, cancel = cancel, webhook = webhook,
     refund = refund, refunds = refunds, chargebacks = chargebacks, each_payment = each_payment,
 })

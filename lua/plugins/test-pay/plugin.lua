@@ -47,7 +47,7 @@ end
 
 return plugin(require("usher.payments").definition {
     name = "test-pay", version = "1.0", summary = "Pretends to take payments, for demos",
-        label = "Test payment (no money)",
+    label = "Test payment (no money)",
     secrets = { "allow" },
     start = start, fetch = fetch,
     refund = function(_, wanted) return { reference = wanted.key, amount = wanted.amount, status = "made" } end,

@@ -6,6 +6,7 @@ local M = {}
 
 local ORDERS_MAX = 50
 local GUEST_ATTEMPTS_MAX = 6 -- Each attempt prolongs the hold, so this bounds how long a guest can block seats.
+local OUTAGE_ATTEMPTS = 1000 -- These last about a week.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
 
@@ -14,9 +15,11 @@ local function problem(code, detail)
     return { status = HTTP_STATUSES[code] or 503, body = { code = code, detail = detail } }
 end
 
---- Logs why the provider could not be used, and returns the response for the buyer.
-local function provider_unavailable(ctx, why)
+--- Logs why the provider could not be used, and returns the response for the buyer. The job `outage` fails until the
+--- provider responds again, so `doctor` on every node reports the outage.
+local function provider_unavailable(provider, ctx, why)
     ctx.log.warn("the provider is unavailable: " .. tostring(why))
+    if provider.ping then pcall(ctx.enqueue, ctx, "outage", nil, { key = "outage", attempts = OUTAGE_ATTEMPTS }) end
     return problem("NOTREADY", "the payment provider is not available right now; please try again in a few minutes")
 end
 
@@ -91,12 +94,12 @@ local function checkout_details(ctx, req, attempt, orders)
 end
 
 --- Creates the provider's checkout for a new attempt, and returns the response. If that fails, it ends the attempt, so
---- that the buyer can try again at once.
+--- that the buyer can try again at once. An attempt that an outage prevented does not count toward any limit.
 local function create_checkout(provider, ctx, attempt, details)
     local reached, started, refusal = pcall(provider.start, ctx, attempt, details)
     if not (reached and started) then
-        assert(ctx.usher.expire_payment { attempt.payment, failed = true })
-        return reached and problem("DENIED", refusal) or provider_unavailable(ctx, started)
+        assert(ctx.usher.expire_payment { attempt.payment, failed = true, discard = not reached })
+        return reached and problem("DENIED", refusal) or provider_unavailable(provider, ctx, started)
     end
     sync.start_polling(ctx, attempt.payment)
     attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
@@ -112,9 +115,7 @@ local function pay(provider, ctx, req)
     for _, attempt in ipairs(earlier) do
         if is_reusable(ctx, attempt, orders, req.json.amount) then return { body = guest_view(attempt) } end
     end
-    local started_count = 0 -- An attempt without a reference failed at the provider, and does not count.
-    for _, attempt in ipairs(earlier) do started_count = started_count + (attempt.reference and 1 or 0) end
-    if started_count >= GUEST_ATTEMPTS_MAX then
+    if #earlier >= GUEST_ATTEMPTS_MAX then
         return problem("LIMIT", "there have been too many payment attempts; please choose your seats again")
     end
     local arguments = { provider = ctx.name, amount = req.json.amount, require_answers = true,
@@ -147,7 +148,7 @@ local function buyer_returns(provider, ctx, req)
     local attempt = attempt_in_path(ctx, req)
     if not attempt then return { status = 404, body = "There is no such payment." } end
     local synced, why = pcall(sync.attempt, provider, ctx, attempt)
-    if not synced then provider_unavailable(ctx, why) end
+    if not synced then provider_unavailable(provider, ctx, why) end
     return { redirect = ("%s/?%s"):format(req.site, url.query { payment = attempt.payment, provider = ctx.name }) }
 end
 
@@ -160,7 +161,7 @@ local function webhook(provider, ctx, req)
     if code == "NOTFOUND" or code == "BADARG" then return { body = "Ignored." } end
     if not attempt then return problem("NOTREADY", message) end
     local synced, why = pcall(sync.attempt_and_returns, provider, ctx, attempt)
-    return synced and { body = "Received." } or provider_unavailable(ctx, why)
+    return synced and { body = "Received." } or provider_unavailable(provider, ctx, why)
 end
 
 --- Returns the routes of a provider's plugin.
@@ -168,8 +169,8 @@ end
 ---@return table[]
 function M.routes(provider)
     local function route(method, path, access, run, rate)
-        return { method, path, access = access, rate = rate, run = function(ctx, req) return run(provider, ctx,
-            req) end }
+        return { method, path, access = access, rate = rate,
+            run = function(ctx, req) return run(provider, ctx, req) end }
     end
     return {
         route("POST", "/pay", "guest", pay),

@@ -8,7 +8,7 @@ local M = {}
 --- `returned`. It reads all entries since `from`, because refunds can come after the period.
 local function ledger_totals(ctx, from)
     local totals = {}
-    for entry in ctx.usher.each("ledger", { from = from }) do
+    for entry in ctx.usher.each("ledger", { from = from, limit = 1000 }) do
         local reference = entry.kind == "payment" and entry.method == ctx.name and (entry.reference or "none")
         local id = refunds.provider_reference(reference or entry.kind == "refund" and entry.method == ctx.name
             and entry.payment_reference or nil)
@@ -33,10 +33,18 @@ end
 
 --- Returns the kind of difference between a payment at the provider and in the ledger, and the two values.
 local function compare(payment, returned, recorded)
+    if not recorded and returned >= payment.amount then return nil end -- Staff have refunded an unmatched payment.
     if not recorded then return "not in the ledger", payment.amount, 0 end
     if recorded.currency ~= payment.currency then return "different currency", payment.amount, recorded.received end
     if recorded.received ~= payment.amount then return "different amount", payment.amount, recorded.received end
     if recorded.returned ~= returned then return "different refunds", returned, recorded.returned end
+end
+
+--- Returns the attempt that these arguments of `payment` select, or nil if there is none.
+local function find_attempt(ctx, arguments)
+    local attempt, message, code = ctx.usher.payment(arguments)
+    assert(attempt or code == "NOTFOUND", message)
+    return attempt
 end
 
 --- Returns the differences between the provider and the ledger, for the attempts that started from `from` until `to`.
@@ -52,11 +60,11 @@ local function differences(provider, ctx, from, to)
             totals[payment.reference])
         totals[payment.reference], compared = nil, compared + 1
         if not kind then return end
-        add(ctx.usher.payment { payment.attempt }, { reference = payment.reference, difference = kind,
+        add(find_attempt(ctx, { payment.attempt }), { reference = payment.reference, difference = kind,
             at_provider = theirs, in_ledger = ours, currency = payment.currency })
     end)
     for reference, recorded in pairs(totals) do
-        local attempt = ctx.usher.payment { reference, provider = ctx.name }
+        local attempt = find_attempt(ctx, { reference, provider = ctx.name })
         if attempt or recorded.at < to then
             add(attempt, { reference = reference, difference = "not at the provider", at_provider = 0,
                 in_ledger = recorded.received, currency = recorded.currency })
@@ -72,15 +80,13 @@ function M.command(provider)
     return {
         name = provider.name .. "-reconcile", kind = "node", group = "orders", access = "operator",
         summary = ("Compare the ledger with %s (`reconcile` calls this)"):format(provider.name),
-        args = { { "from", "time", help = "the start of the period" }, { "to", "time",
-            help = "the end of the period" } },
+        args = { { "from", "time", help = "the start of the period" },
+            { "to", "time", help = "the end of the period" } },
         options = { { "record", "bool", help = "first record what the ledger lacks" } },
         run = function(ctx, req)
             for _, row in ipairs(req.record and differences(provider, ctx, req.from, req.to) or {}) do
-                if row.payment then
-                    local attempt = sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
-                    sync.attempt_and_returns(provider, ctx, attempt)
-                end
+                local attempt = row.payment and sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
+                if attempt and attempt.received then refunds.record_external(provider, ctx, attempt) end
             end
             local rows, compared = differences(provider, ctx, req.from, req.to)
             return { differences = rows, compared = compared }

@@ -13,58 +13,6 @@ local ATTEMPTS_PER_KEY = 20
 ---@return string?
 function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
 
--- ---- Refunds that Usher owes ----
-
---- Returns the `refund` hook, which adds a job for each refund that is owed for a payment of this provider.
----@param provider PaymentProvider
-function M.hook(provider)
-    return function(tx, _, entry)
-        if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
-        tx:enqueue("refund", { order = entry.order, payment = entry.payment, amount = entry.amount,
-            currency = entry.currency, reference = M.provider_reference(entry.payment_reference) },
-            { attempts = REFUND_ATTEMPTS })
-    end
-end
-
---- Returns how much of one payment an order is still owed, according to the order's ledger entries.
-local function owed_of_payment(entries, payment)
-    local owed, owed_before = 0, 0
-    for _, entry in ipairs(entries) do
-        if entry.payment == payment then owed = owed + entry.refund_owed - owed_before end
-        owed_before = entry.refund_owed
-    end
-    return owed
-end
-
---- Returns the refund that this job has started, starting it first if necessary. Returns nil if nothing is owed any
---- more, because staff have refunded the money in another way.
-local function find_or_start_refund(provider, ctx, job)
-    local owed = job.data
-    for _, refund in ipairs(provider.refunds(ctx, owed.reference)) do
-        if refund.key == job.id then return refund end
-    end
-    local amount = math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
-    if amount <= 0 then return nil end
-    return provider.refund(ctx, { reference = owed.reference, amount = amount, currency = owed.currency, key = job.id,
-        idempotency_key = ("%s-%d"):format(job.id, job.attempt // ATTEMPTS_PER_KEY) })
-end
-
---- Returns the handler of the job that makes one refund. The ledger owes it until the provider has confirmed it.
----@param provider PaymentProvider
-function M.job(provider)
-    return function(ctx, job)
-        local refund = find_or_start_refund(provider, ctx, job)
-        if not refund then return end
-        if refund.status == "pending" then return job:repeat_after(ctx.settings.poll) end
-        if refund.status == "failed" then
-            return job:give_up(("refund %s failed; pay order %s back in another way, and record that with `refund`")
-                :format(refund.reference, job.data.order))
-        end
-        assert(ctx.usher.call(provider.name .. "-return",
-            { job.data.order, payment = job.data.reference, reference = refund.reference, amount = refund.amount }))
-    end
-end
-
 -- ---- Recording money that went back ----
 
 --- Returns the orders that hold a part of a payment, starting with `orders` and following splits. Each has its `order`,
@@ -109,7 +57,7 @@ local function record_return(tx, holders, req)
     return missing
 end
 
---- Records a chargeback that was reversed as a new payment, for each order that was charged back.
+--- Records a reversed chargeback or a bounced refund as a new payment, for each order that it was recorded for.
 local function record_reversal(tx, holders, method, req)
     for _, holder in ipairs(holders) do
         if holder.returned[req.reference] then
@@ -156,22 +104,99 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records the chargebacks of a paid attempt, and the refunds that staff made in the provider's dashboard. The order
---- keeps its seats and gets a balance, which the door shows.
+--- Records one refund or chargeback of a payment that was for these orders, or its reversal.
+---@param one ProviderReturn
+local function record(ctx, orders, payment, one)
+    local arguments = { payment = payment, reference = one.reference, amount = one.amount,
+        reversed = one.status == "failed", table.unpack(orders) }
+    local unrecorded = assert(ctx.usher.call(ctx.name .. "-return", arguments)).unrecorded
+    if unrecorded > 0 then
+        ctx.log.warn(("%s returns %d more than %s paid"):format(one.reference, unrecorded, payment))
+    end
+end
+
+--- Records the chargebacks of a paid attempt, the refunds that staff made in the provider's dashboard, and the refunds
+--- that have bounced. The order keeps its seats and gets a balance, which the door shows.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
-function M.record_external(provider, ctx, attempt)
-    local payment = attempt.received.reference
-    for _, one in ipairs(attempt.status ~= "unmatched" and M.returns_of(provider, ctx, payment) or {}) do
-        if not one.key and one.status ~= "pending" then -- A refund with a key is recorded by its job.
-            local arguments = { payment = payment, reference = one.reference, amount = one.amount,
-                reversed = one.status == "failed" }
-            for i, part in ipairs(attempt.parts) do arguments[i] = part.order end
-            local unrecorded = assert(ctx.usher.call(provider.name .. "-return", arguments)).unrecorded
-            if unrecorded > 0 then
-                ctx.log.warn(("%s returns %d more than %s paid"):format(one.reference, unrecorded, payment))
-            end
+---@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.
+function M.record_external(provider, ctx, attempt, returns)
+    local payment, orders, returned = attempt.received.reference, {}, 0
+    for i, part in ipairs(attempt.parts) do orders[i] = part.order end
+    for _, one in ipairs(returns or M.returns_of(provider, ctx, payment)) do
+        if attempt.status == "unmatched" then
+            returned = returned + (one.status == "made" and one.amount or 0)
+        elseif one.status == "failed" or one.status == "made" and not one.key then -- A job records its own refund.
+            record(ctx, orders, payment, one)
         end
+    end
+    if returned >= attempt.received.amount then assert(ctx.usher.set_payment { attempt.payment, resolved = true }) end
+end
+
+-- ---- Refunds that Usher owes ----
+
+--- Returns the `refund` hook, which adds a job for each refund that is owed for a payment of this provider. The
+--- refund's key comes from the ledger entry, because a job gets a new ID each time that it repeats.
+---@param provider PaymentProvider
+function M.hook(provider)
+    return function(tx, _, entry)
+        if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
+        tx:enqueue("refund", { key = ("%s-%d"):format(entry.order, entry.entry), order = entry.order,
+            payment = entry.payment, amount = entry.amount, currency = entry.currency,
+            reference = M.provider_reference(entry.payment_reference) }, { attempts = REFUND_ATTEMPTS })
+    end
+end
+
+--- Returns how much of one payment an order is still owed, according to the order's ledger entries.
+local function owed_of_payment(entries, payment)
+    local owed, owed_before = 0, 0
+    for _, entry in ipairs(entries) do
+        if entry.payment == payment then owed = owed + entry.refund_owed - owed_before end
+        owed_before = entry.refund_owed
+    end
+    return owed
+end
+
+--- Returns how much of the job's refund is owed once the ledger has all money that went back in other ways.
+local function still_owed(provider, ctx, owed, returns)
+    if #returns > 0 then
+        local attempt, message, code = ctx.usher.payment { owed.reference, provider = ctx.name }
+        assert(attempt or code == "NOTFOUND", message) -- Staff can record a payment without an attempt.
+        if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
+    end
+    return math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
+end
+
+--- Returns the refund that this job has started, starting it first if necessary. Returns nil if nothing is owed any
+--- more. It starts none while staff are refunding the payment, or after a refund has bounced, and returns that one.
+local function find_or_start_refund(provider, ctx, job)
+    local owed, obstacle = job.data, nil
+    local returns = provider.refunds(ctx, owed.reference)
+    for _, refund in ipairs(returns) do
+        if refund.key == owed.key then return refund end
+        if refund.status == (refund.key and "failed" or "pending") then obstacle = refund end
+    end
+    for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, owed.reference) or {}) do
+        returns[#returns + 1] = chargeback
+    end
+    local amount = still_owed(provider, ctx, owed, returns)
+    if amount <= 0 then return nil end
+    return obstacle or provider.refund(ctx, { reference = owed.reference, amount = amount, currency = owed.currency,
+        key = owed.key, idempotency_key = ("%s-%d"):format(owed.key, job.attempt // ATTEMPTS_PER_KEY) })
+end
+
+--- Returns the handler of the job that makes one refund. The ledger owes it until the provider has confirmed it.
+---@param provider PaymentProvider
+function M.job(provider)
+    return function(ctx, job)
+        local refund = find_or_start_refund(provider, ctx, job)
+        if not refund then return end
+        if refund.status == "pending" then return job:repeat_after(ctx.settings.poll) end
+        if refund.status == "failed" then
+            return job:give_up(("refund %s failed; pay order %s back in another way, and record that with `refund`")
+                :format(refund.reference, job.data.order))
+        end
+        record(ctx, { job.data.order }, job.data.reference, refund)
     end
 end
 

@@ -19,6 +19,8 @@ end
 
 --- Settles an attempt with the payment that the provider reports, and logs an outcome that staff should know about.
 local function settle(ctx, attempt, payment)
+    -- The webhook for an early refund may have been ignored, because the payment's ID was not known yet.
+    if payment.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
     local settled = assert(ctx.usher.settle { attempt.payment, payment.amount, payment.currency,
         reference = payment.reference })
     if settled.status ~= "paid" and not settled.already then
@@ -59,11 +61,19 @@ end
 ---@param id string The attempt's ID.
 function M.start_polling(ctx, id) ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll }) end
 
---- Returns the handler of the job that polls an attempt until its outcome is final.
+--- Returns the handler of the job that polls an attempt until its outcome is final. A job with `returns` instead waits
+--- until the attempt is settled, and then records its refunds and chargebacks.
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)
-        local _, is_final = M.attempt(provider, ctx, assert(ctx.usher.payment { job.data.payment }))
+        local attempt, message, code = ctx.usher.payment { job.data.payment }
+        if code == "NOTFOUND" then return end -- The attempt was discarded.
+        assert(attempt, message)
+        if job.data.returns then
+            if not attempt.received then return job:repeat_after(ctx.settings.poll) end
+            return refunds.record_external(provider, ctx, attempt)
+        end
+        local _, is_final = M.attempt(provider, ctx, attempt)
         if not is_final then job:repeat_after(ctx.settings.poll) end
     end
 end

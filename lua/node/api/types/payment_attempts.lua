@@ -21,6 +21,7 @@ object("PaymentAttempt", "One try to pay for orders at a payment provider.", {
     { "data?", "table<string, any>", "The fields that `set-payment` stored." },
     { "received?", "ReceivedPayment", "What `settle` reported." },
     { "reason?", "string", "Why the status is `returned` or `unmatched`, as text for staff." },
+    { "resolved?", "boolean", "True if an `unmatched` payment has been dealt with." },
     { "already?", "boolean", "True if the request changed nothing." },
     declare.INDEX,
 })
