@@ -1,0 +1,116 @@
+--- Runs a shop with a payment provider's plugin against a fake of that provider (spec/support/payments).
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+local json = require "cjson"
+
+local M = { KEY = "test_key_of_the_fake_provider", SECRET = "whsec_of_the_fake_provider" }
+
+--- Returns the part of a profile that both plugins need, for fakes on these ports.
+function M.profile(...)
+    local origins = {}
+    for i, port in ipairs { ... } do origins[i] = ('"http://127.0.0.1:%d"'):format(port) end
+    return ([[outgoing = { %s }, plugins = { stripe = { secrets = { key = %q, webhook_secret = %q } },
+        mollie = { secrets = { key = %q } } }]]):format(table.concat(origins, ", "), M.KEY, M.SECRET, M.KEY)
+end
+
+--- Installs a provider's plugin for the fake on `port`, and waits until every node runs it.
+function M.install(c, name, port, poll)
+    process.wait_for("the cluster accepts plugins", 30, function()
+        local status, out, err = c:run("plugin", "install", "usher:" .. name, "--yes", "--set", "poll=" .. poll,
+            "--set", "api=http://127.0.0.1:" .. port)
+        return status == 0, out .. err
+    end)
+    for i = 1, c.n do
+        process.wait_for(name .. " runs", 20, function()
+            return select(2, c.web:get(i, ("/x/%s/return/none"):format(name))) == "There is no such payment.", c:logs()
+        end)
+    end
+end
+
+local Shop = {}
+Shop.__index = Shop
+
+--- Starts one node that sells seats for 25.00 EUR at event 1 and for 2500 ISK at event 2, and the provider's fake.
+function M.shop(name, poll)
+    local port, control_port, web_port = cluster.free_port(), cluster.free_port(), cluster.free_port()
+    local self = setmetatable({ name = name, port = port, control_port = control_port, seats = 0 }, Shop)
+    local c = shim.new { n = 1,
+        profile = ('web = { listen = "localhost:%d" }, %s'):format(web_port, M.profile(self.port)) }
+    self.c, c.web = c, curl.new(web_port)
+    self.process = process.start({ "node", "spec/support/payments/serve.mjs", name, tostring(self.port),
+        tostring(self.control_port), M.KEY }, { out = c.dir .. "/provider.log" })
+    c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
+    c:must(1, "add-event", "1", '[{"row":"A","seats":90}]', "--currency", "EUR")
+    c:must(1, "add-event", "2", '[{"row":"A","seats":90}]', "--currency", "ISK")
+    M.install(c, name, self.port, poll)
+    process.wait_for("the fake starts", 30, function() return self.process:output():find "ready" end)
+    self.webhook_url = c.web:address(1, ("/x/%s/webhook"):format(name))
+    self:fake("set", { webhookUrl = self.webhook_url, webhookSecret = M.SECRET })
+    return self
+end
+
+function Shop:close()
+    self.process:kill()
+    shim.close(self.c)
+end
+
+--- Calls a method of the fake, and returns its result.
+function Shop:fake(...) return select(2, curl.new(self.control_port):post(1, "/", { ... })).result end
+
+--- Posts JSON as the guest, and returns the status and the body.
+function Shop:post(path, fields)
+    local jar = self.c.dir .. "/cookies"
+    return self.c.web:post(1, path, fields, "-b", jar, "-c", jar)
+end
+
+--- Holds two seats as the guest, enters the contact details, and returns the order's ID.
+function Shop:hold(event)
+    self.seats = self.seats + 2
+    local _, order = self:post("/shop/hold",
+        { event = event or "1", seats = { "A" .. self.seats - 1, "A" .. self.seats } })
+    self:post("/shop/contact",
+        { order = order.order, contact = { name = "Ann", email = "ann@example.org", consent = true } })
+    return order.order
+end
+
+function Shop:request_payment(order, amount)
+    return self:post(("/x/%s/pay"):format(self.name), { orders = { order }, amount = amount or 5000 })
+end
+
+--- Starts a payment, and returns the provider's ID of the checkout and the attempt's ID.
+function Shop:check_out(order)
+    local status, attempt = self:request_payment(order)
+    assert(status == 200, json.encode(attempt) .. self.c:logs())
+    return attempt.url:match "[^/]*$", attempt.payment
+end
+
+--- Waits until `command ID` responds with these fields. False stands for an absent field.
+function Shop:wait_until(command, id, fields)
+    process.wait_for(("%s has %s"):format(command, json.encode(fields)), 20, function()
+        local object = self.c:must(1, command, id)
+        for name, value in pairs(fields) do
+            if (object[name] or false) ~= value then return nil, json.encode(object) .. self.c:logs() end
+        end
+        return true
+    end)
+end
+
+--- Buys two seats, and returns the order's ID and the provider's ID of the checkout.
+function Shop:buy(event)
+    local order = self:hold(event)
+    local checkout = self:check_out(order)
+    self:fake("finish", checkout, "paid")
+    self:wait_until("order", order, { status = "booked", paid = 5000 })
+    return order, checkout
+end
+
+--- Returns the text of the first warning of `doctor` that matches `pattern`, or nil.
+function Shop:warning(pattern)
+    for _, row in ipairs(self.c:must(1, "doctor")) do
+        if row.status == "warn" and row.text:find(pattern) then return row.text end
+    end
+end
+
+return M

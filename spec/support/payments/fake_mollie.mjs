@@ -1,0 +1,107 @@
+// A stateful fake of Mollie's payments, refunds and chargebacks.
+import { STATUS_CODES } from "node:http";
+import { FakeProvider, Rejection } from "./fake_provider.mjs";
+
+const REFUND_STATUSES = { pending: "pending", made: "refunded", failed: "failed" };
+const DUPLICATE_MS = 1000; // How long a second refund of the same amount is rejected. Mollie waits longer.
+
+const decimalsOf = (currency) => ["ISK", "JPY"].includes(currency) ? 0 : 2;
+const timeOf = (ms) => new Date(ms).toISOString().replace(/\.\d+Z$/, "+00:00");
+
+function check(condition, message) { if (!condition) throw new Rejection(422, message); }
+
+function formatAmount(amount, currency) {
+    return { value: (amount / 10 ** decimalsOf(currency)).toFixed(decimalsOf(currency)), currency };
+}
+
+function parseAmount({ value, currency }) {
+    check(typeof value === "string" && (decimalsOf(currency) ? /^\d+\.\d\d$/ : /^\d+$/).test(value),
+        "The amount must be a string with the currency's number of decimals.");
+    return Number(value.replace(".", ""));
+}
+
+export class FakeMollie extends FakeProvider {
+    contentType = "application/hal+json";
+    invalidStatus = 422;
+    chargebackPrefix = "chb_";
+    routes = [
+        [/^POST \/v2\/payments$/, (fields) => this.#createPayment(fields), 201],
+        [/^GET \/v2\/payments$/, (fields) => this.#listPayments(fields)],
+        [/^GET \/v2\/payments\/(\w+)$/, (_, id) => this.#payment(this.find(id))],
+        [/^DELETE \/v2\/payments\/(\w+)$/, () => check(false, "A hosted checkout cannot be canceled.")],
+        [/^POST \/v2\/payments\/(\w+)\/refunds$/, (fields, id) => this.#createRefund(this.find(id), fields), 201],
+        [/^GET \/v2\/payments\/(\w+)\/refunds$/, (_, id) => this.#listReturns(id, "refunds", this.#refund)],
+        [/^GET \/v2\/payments\/(\w+)\/chargebacks$/, (_, id) => this.#listReturns(id, "chargebacks", this.#chargeback)],
+    ];
+
+    errorBody(status, detail) { return { status, title: STATUS_CODES[status], detail, _links: {} }; }
+
+    parse(query, body, headers) {
+        if (body && !headers["content-type"]?.startsWith("application/json")) throw new Rejection(415, "Send JSON.");
+        return body ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(query));
+    }
+
+    // ---- Objects ----
+
+    #payment(payment) {
+        const { id, status, currency } = payment, isOpen = status === "open";
+        return { resource: "payment", id, mode: "test", status: status === "processing" ? "pending" : status,
+            createdAt: timeOf(payment.createdAt), expiresAt: isOpen ? timeOf(payment.createdAt + 900000) : undefined,
+            amount: formatAmount(payment.amount, currency), metadata: payment.metadata,
+            amountRefunded: status === "paid" ? formatAmount(this.refunded(payment), currency) : undefined,
+            amountChargedBack: this.chargedBack(payment) ? formatAmount(this.chargedBack(payment), currency) : undefined,
+            _links: { checkout: isOpen ? { href: `${this.origin}/checkout/${id}`, type: "text/html" } : undefined } };
+    }
+
+    #refund(payment, refund) {
+        return { resource: "refund", id: refund.id, paymentId: payment.id, status: REFUND_STATUSES[refund.status],
+            amount: formatAmount(refund.amount, payment.currency), metadata: refund.metadata, _links: {} };
+    }
+
+    #chargeback(payment, chargeback) {
+        return { resource: "chargeback", id: chargeback.id, paymentId: payment.id, _links: {},
+            amount: formatAmount(chargeback.amount, payment.currency),
+            reversedAt: chargeback.reversed ? timeOf(payment.createdAt) : null };
+    }
+
+    // ---- Routes ----
+
+    #createPayment({ amount, description, redirectUrl, webhookUrl, metadata = null, ...others }) {
+        check(amount && description && redirectUrl && Object.keys(others).length === 0, "The fields are invalid.");
+        check(parseAmount(amount) >= 50, "The amount is below the minimum of every method.");
+        return this.#payment(this.addPayment({ id: this.newId("tr_"), amount: parseAmount(amount),
+            currency: amount.currency, returnUrl: redirectUrl, webhookUrl, metadata }));
+    }
+
+    #createRefund(payment, fields) {
+        const amount = parseAmount(fields.amount);
+        check(fields.amount.currency === payment.currency, "The currency differs from the payment's.");
+        if (payment.refunds.some((one) => one.amount === amount && one.createdAt > this.now() - DUPLICATE_MS)) {
+            throw new Rejection(409, "This refund is a duplicate.");
+        }
+        const refund = Object.assign(this.refund(payment.id, amount, fields.metadata), { createdAt: this.now() });
+        return this.#refund(payment, refund);
+    }
+
+    #listPayments({ limit = 50, from }) {
+        check(limit <= 250, "The limit is at most 250.");
+        const page = this.newestPayments(from ? this.find(from).position : this.payments.length - 1, +limit + 1);
+        const next = page[limit] ? { href: `${this.origin}/v2/payments?from=${page.pop().id}&limit=${limit}` } : null;
+        return { count: page.length, _embedded: { payments: page.map((one) => this.#payment(one)) }, _links: { next } };
+    }
+
+    #listReturns(id, kind, describe) {
+        const list = this.find(id)[kind].map((one) => describe(this.find(id), one)).reverse();
+        return { count: list.length, _embedded: { [kind]: list }, _links: { next: null } };
+    }
+
+    // ---- Buyers and webhooks ----
+
+    decline(id) { this.finish(id, "failed"); }
+
+    notify(payment) {
+        if (payment.status === "processing") return;
+        this.deliver(payment.webhookUrl, () => ({ "Content-Type": "application/x-www-form-urlencoded" }),
+            `id=${payment.id}`);
+    }
+}

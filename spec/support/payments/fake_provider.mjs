@@ -1,0 +1,222 @@
+// The part that the fake payment providers share: their state, the faults of the network, and what buyers, staff and
+// banks can do. A subclass adds the provider's API and webhooks.
+import http from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** Returns a generator of numbers from 0 to 1 that depends only on the seed. */
+export function seededRandom(seed) {
+    let state = seed >>> 0 || 1;
+    return () => {
+        state ^= state << 13;
+        state ^= state >>> 17;
+        state ^= state << 5;
+        return (state >>> 0) / 2 ** 32;
+    };
+}
+
+// Idle connections are closed before the servers would close them.
+const agent = new http.Agent({ keepAlive: true, timeout: 4000 });
+
+/** Sends a request on a kept-alive connection. Resolves to the response, whose status is 0 if none arrived. */
+export function send(method, url, headers, body) {
+    return new Promise((resolve) => {
+        const fail = (error) => resolve({ status: 0, headers: {}, text: error.message });
+        http.request(url, { method, headers, agent }, (response) => {
+            let text = "";
+            response.setEncoding("utf8").on("data", (chunk) => text += chunk).on("error", fail)
+                .on("end", () => resolve({ status: response.statusCode, headers: response.headers, text }));
+        }).on("error", fail).end(body);
+    });
+}
+
+/** An error response of the API. */
+export class Rejection extends Error {
+    constructor(status, message) {
+        super(message);
+        this.status = status;
+    }
+}
+
+export const sum = (list) => list.reduce((total, one) => total + one.amount, 0);
+
+/** The settings of a provider that works. Each fraction is the probability of a fault. */
+export const HEALTHY = {
+    down: false, // Every request gets status 503.
+    delayed: 0, // A request, a response or a webhook waits up to `delayMs`, which also reorders them.
+    delayMs: 0,
+    lostRequests: 0, // The connection closes before the request takes effect.
+    lostResponses: 0, // The connection closes afterward.
+    errors: 0, // The response has status 500, and the request may have taken effect.
+    lostWebhooks: 0, // The webhook is never delivered.
+    repeatedWebhooks: 0,
+    refundMs: 0, // How long a refund is pending. If it is negative, it is pending until `finishRefunds`.
+};
+
+export class FakeProvider {
+    /** Each has `id`, `amount` in the API's smallest unit, `currency`, `status`, `refunds` and `chargebacks`. */
+    payments = [];
+    settings = { ...HEALTHY };
+    /** The API requests so far, if this is a list. */
+    requests = null;
+    webhooksInFlight = 0;
+    clockOffsetMs = 0;
+    #byId = new Map();
+    #responses = new Map(); // By idempotency key.
+    #serial = 0;
+
+    constructor(key, seed = 1) {
+        this.key = key;
+        this.random = seededRandom(seed);
+    }
+
+    /** Starts the API on a loopback port. */
+    listen(port) {
+        this.origin = `http://127.0.0.1:${port}`;
+        const server = http.createServer((request, response) => {
+            let body = "";
+            request.setEncoding("utf8").on("data", (chunk) => body += chunk)
+                .on("end", () => this.#serve(request, body, response));
+        });
+        server.keepAliveTimeout = 0;
+        return new Promise((resolve) => server.listen(port, "127.0.0.1", resolve));
+    }
+
+    now() { return Date.now() + this.clockOffsetMs; }
+    newId(prefix) { return `${prefix}${(++this.#serial).toString(36).padStart(10, "0")}`; }
+    #happens(fault) { return this.random() < this.settings[fault]; }
+    async #delay() { if (this.#happens("delayed")) await sleep(this.random() * this.settings.delayMs); }
+
+    async #serve(request, body, response) {
+        await this.#delay();
+        if (this.#happens("lostRequests")) return response.destroy();
+        const [status, text] = this.#respondOnce(request, body);
+        await this.#delay();
+        if (this.#happens("lostResponses")) return response.destroy();
+        return response.writeHead(status, { "Content-Type": this.contentType }).end(text);
+    }
+
+    #failure(status, message) { return [status, JSON.stringify(this.errorBody(status, message))]; }
+
+    /** Returns the status and body for a request. An idempotency key replays its first response, even a 500. */
+    #respondOnce(request, body) {
+        if (this.settings.down) return this.#failure(503, "The service is unavailable.");
+        if (request.headers.authorization !== `Bearer ${this.key}`) return this.#failure(401, "The key is invalid.");
+        const key = request.method === "POST" && request.headers["idempotency-key"], earlier = this.#responses.get(key);
+        if (earlier) {
+            return earlier.request === request.url + body ? earlier.response
+                : this.#failure(400, "This idempotency key was used with other parameters.");
+        }
+        const fails = this.#happens("errors");
+        let response = fails && this.random() < 0.5 ? null : this.#respond(request, body);
+        if (fails) response = this.#failure(500, "An internal error occurred.");
+        if (key && (response[0] < 400 || fails)) this.#responses.set(key, { request: request.url + body, response });
+        return response;
+    }
+
+    #respond({ method, url, headers }, body) {
+        const { pathname: path, search } = new URL(url, this.origin);
+        try {
+            const fields = this.parse(search.slice(1), body, headers);
+            this.requests?.push({ method, path, fields, version: headers["stripe-version"],
+                type: body && body !== "{}" ? headers["content-type"] : undefined });
+            for (const [pattern, run, status = 200] of this.routes) {
+                const match = pattern.exec(`${method} ${path}`);
+                if (match) return [status, JSON.stringify(run(fields, match[1]))];
+            }
+            throw new Rejection(404, `There is no route ${method} ${path}.`);
+        } catch (error) {
+            if (!(error instanceof Rejection)) throw error;
+            return this.#failure(error.status, error.message);
+        }
+    }
+
+    /** Delivers a webhook, and retries it until it is accepted. `headers` returns the headers for each try. */
+    async deliver(url, headers, body) {
+        if (!url || this.#happens("lostWebhooks")) return;
+        if (this.#happens("repeatedWebhooks")) this.deliver(url, headers, body);
+        this.webhooksInFlight++;
+        await this.#delay();
+        for (let tries = 1; tries <= 20; tries++) {
+            if ((await send("POST", url, headers(), body)).status === 200) break;
+            await sleep(tries * 200);
+        }
+        this.webhooksInFlight--;
+    }
+
+    // ---- State ----
+
+    addPayment(fields, ...otherIds) {
+        const payment = { status: "open", refunds: [], chargebacks: [], createdAt: this.now(),
+            position: this.payments.length, ...fields };
+        this.payments.push(payment);
+        for (const id of [payment.id, ...otherIds]) this.#byId.set(id, payment);
+        return payment;
+    }
+
+    find(id) {
+        if (!this.#byId.has(id)) throw new Rejection(404, `There is no payment ${id}.`);
+        return this.#byId.get(id);
+    }
+
+    /** Returns up to `limit` payments that `accept` selects, newest first and starting at a position. */
+    newestPayments(position, limit, accept = () => true) {
+        const page = [];
+        for (; position >= 0 && page.length < limit; position--) {
+            if (accept(this.payments[position])) page.push(this.payments[position]);
+        }
+        return page;
+    }
+
+    refunded(payment) { return sum(payment.refunds.filter((refund) => refund.status !== "failed")); }
+    chargedBack(payment) { return sum(payment.chargebacks.filter((chargeback) => !chargeback.reversed)); }
+    remaining(payment) {
+        return payment.status === "paid" ? payment.amount - this.refunded(payment) - this.chargedBack(payment) : 0;
+    }
+
+    // ---- What buyers, staff and banks do ----
+
+    /** Moves an unfinished payment to "processing", "paid", "failed", "canceled" or "expired". Returns if it did. */
+    finish(id, status) {
+        const payment = this.find(id), before = payment.status;
+        if (before !== "open" && before !== "processing") return false;
+        payment.status = status;
+        this.notify(payment, "payment", before);
+        return true;
+    }
+
+    /** Starts a refund. Without metadata, it is like one that staff make in the dashboard. */
+    refund(id, amount, metadata = null) {
+        const payment = this.find(id), refund = { id: this.newId("re_"), amount, metadata, status: "pending" };
+        if (!(Number.isInteger(amount) && amount > 0 && amount <= this.remaining(payment))) {
+            throw new Rejection(this.invalidStatus, "This amount cannot be refunded.");
+        }
+        payment.refunds.push(refund);
+        const complete = () => {
+            refund.status = "made";
+            this.notify(payment, "refund", refund);
+        };
+        if (this.settings.refundMs === 0) complete();
+        if (this.settings.refundMs > 0) setTimeout(complete, this.random() * this.settings.refundMs);
+        return refund;
+    }
+
+    /** Sets all refunds of a payment to "made" or "failed". A refund that was made can still bounce. */
+    finishRefunds(id, status) {
+        for (const refund of this.find(id).refunds) {
+            refund.status = status;
+            this.notify(this.find(id), "refund", refund);
+        }
+    }
+
+    chargeBack(id) {
+        const payment = this.find(id), chargeback = { id: this.newId(this.chargebackPrefix), amount: payment.amount };
+        payment.chargebacks.push(chargeback);
+        this.notify(payment, "chargeback", chargeback);
+    }
+
+    reverseChargeback(id) {
+        const payment = this.find(id);
+        payment.chargebacks[0].reversed = true;
+        this.notify(payment, "chargeback", payment.chargebacks[0]);
+    }
+}

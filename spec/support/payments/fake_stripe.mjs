@@ -1,0 +1,143 @@
+// A stateful fake of the part of Stripe's API that Checkout needs.
+import { createHmac } from "node:crypto";
+import { FakeProvider, Rejection } from "./fake_provider.mjs";
+
+const SESSION_FIELDS = ["mode", "client_reference_id", "customer_email", "success_url", "cancel_url", "expires_at",
+    "line_items", "payment_intent_data"];
+const INTENT_STATUSES = { processing: "processing", paid: "succeeded", failed: "requires_payment_method" };
+const REFUND_STATUSES = { pending: "pending", made: "succeeded", failed: "failed" };
+
+const seconds = (ms) => Math.floor(ms / 1000);
+
+function check(condition, message) { if (!condition) throw new Rejection(400, message); }
+
+function checkFields(fields, names) {
+    for (const name of Object.keys(fields)) check(names.includes(name), `The parameter ${name} is unknown.`);
+}
+
+export class FakeStripe extends FakeProvider {
+    contentType = "application/json";
+    invalidStatus = 400;
+    chargebackPrefix = "dp_";
+    webhookUrl = null;
+    webhookSecret = null;
+    routes = [
+        [/^POST \/v1\/checkout\/sessions$/, (fields) => this.#createSession(fields)],
+        [/^GET \/v1\/checkout\/sessions\/(\w+)$/, ({ expand }, id) => this.#session(this.find(id), expand?.[0])],
+        [/^POST \/v1\/checkout\/sessions\/(\w+)\/expire$/, (_, id) => this.#expireSession(this.find(id))],
+        [/^GET \/v1\/charges$/, (fields) => this.#listCharges(fields)],
+        [/^POST \/v1\/refunds$/, (fields) => this.#createRefund(fields)],
+        [/^GET \/v1\/refunds$/, (fields) => this.#listReturns(fields, "refunds", this.#refund)],
+        [/^GET \/v1\/disputes$/, (fields) => this.#listReturns(fields, "chargebacks", this.#dispute)],
+    ];
+
+    errorBody(status, message) {
+        return { error: { type: status < 500 ? "invalid_request_error" : "api_error", message } };
+    }
+
+    /** Decodes a form whose names are nested with brackets. Lists become objects with numeric keys. */
+    parse(query, body, headers) {
+        check(!body || headers["content-type"] === "application/x-www-form-urlencoded", "The body must be a form.");
+        const fields = {};
+        for (const [name, value] of new URLSearchParams(body || query)) {
+            const keys = name.match(/[^[\]]+/g), last = keys.pop();
+            keys.reduce((parent, key) => parent[key] ??= {}, fields)[last] = value;
+        }
+        return fields;
+    }
+
+    // ---- Objects ----
+
+    #session(payment, expand = "") {
+        const hasIntent = payment.status in INTENT_STATUSES || payment.wasDeclined;
+        const intent = !expand.startsWith("payment_intent") ? payment.intent : {
+            id: payment.intent, object: "payment_intent",
+            status: INTENT_STATUSES[payment.status] ?? "requires_payment_method",
+            latest_charge: expand.endsWith(".latest_charge") ? this.#charge(payment) : payment.charge };
+        return { id: payment.id, object: "checkout.session", mode: "payment", amount_total: payment.amount,
+            currency: payment.currency, expires_at: payment.expiresAt, payment_intent: hasIntent ? intent : null,
+            status: payment.status in INTENT_STATUSES ? "complete" : payment.status,
+            payment_status: payment.status === "paid" ? "paid" : "unpaid",
+            url: payment.status === "open" ? `${this.origin}/checkout/${payment.id}` : null };
+    }
+
+    #charge(payment) {
+        return { id: payment.charge, object: "charge", amount: payment.amount, currency: payment.currency,
+            amount_refunded: this.refunded(payment), disputed: payment.chargebacks.length > 0,
+            created: seconds(payment.createdAt), metadata: payment.metadata, payment_intent: payment.intent,
+            status: { paid: "succeeded", processing: "pending" }[payment.status] ?? "failed" };
+    }
+
+    #refund(payment, refund) {
+        return { id: refund.id, object: "refund", amount: refund.amount, currency: payment.currency,
+            metadata: refund.metadata ?? {}, payment_intent: payment.intent, status: REFUND_STATUSES[refund.status] };
+    }
+
+    #dispute(payment, chargeback) {
+        return { id: chargeback.id, object: "dispute", amount: chargeback.amount, currency: payment.currency,
+            payment_intent: payment.intent, status: chargeback.reversed ? "won" : "needs_response" };
+    }
+
+    // ---- Routes ----
+
+    #createSession(fields) {
+        checkFields(fields, SESSION_FIELDS);
+        const { quantity, price_data: price } = fields.line_items[0], amount = quantity * price.unit_amount;
+        const lifetime = fields.expires_at - seconds(this.now());
+        check(fields.mode === "payment" && fields.success_url && price.product_data.name, "A parameter is missing.");
+        check(Number.isInteger(amount) && amount >= 50, "The total is below the minimum.");
+        check(!["isk", "ugx"].includes(price.currency) || amount % 100 === 0, "The amount must be a multiple of 100.");
+        check(lifetime >= 1800 && lifetime <= 86400, "expires_at must be 30 minutes to 24 hours ahead.");
+        const [intent, charge] = [this.newId("pi_"), this.newId("ch_")];
+        return this.#session(this.addPayment({ id: this.newId("cs_test_"), intent, charge, amount,
+            currency: price.currency, expiresAt: Number(fields.expires_at), returnUrl: fields.success_url,
+            metadata: fields.payment_intent_data?.metadata ?? {} }, intent, charge));
+    }
+
+    #expireSession(payment) {
+        check(payment.status === "open", "Only an open session can be expired.");
+        this.finish(payment.id, "expired");
+        return this.#session(payment);
+    }
+
+    #createRefund(fields) {
+        checkFields(fields, ["payment_intent", "amount", "metadata"]);
+        const payment = this.find(fields.payment_intent);
+        return this.#refund(payment, this.refund(payment.id, Number(fields.amount), fields.metadata));
+    }
+
+    #listCharges({ limit = 10, starting_after: after, created }) {
+        check(limit <= 100, "The limit is at most 100.");
+        const page = this.newestPayments(after ? this.find(after).position - 1 : this.payments.length - 1, +limit + 1,
+            (one) => (one.status in INTENT_STATUSES || one.wasDeclined) && seconds(one.createdAt) >= (created?.gte ?? 0));
+        return { object: "list", data: page.slice(0, limit).map((one) => this.#charge(one)),
+            has_more: page.length > limit };
+    }
+
+    #listReturns(fields, kind, describe) {
+        const payment = this.find(fields.payment_intent);
+        return { object: "list", data: payment[kind].map((one) => describe(payment, one)).reverse(), has_more: false };
+    }
+
+    // ---- Buyers and webhooks ----
+
+    /** Declines a card. The session stays open, so that the buyer can try another. */
+    decline(id) { this.find(id).wasDeclined = true; }
+
+    notify(payment, kind, detail) {
+        const isDelayed = detail === "processing";
+        const sessionEvent = payment.status === "expired" ? "expired" : !isDelayed ? "completed"
+            : payment.status === "paid" ? "async_payment_succeeded" : "async_payment_failed";
+        const [type, object] = kind === "payment" ? [`checkout.session.${sessionEvent}`, this.#session(payment)]
+            : kind === "refund" ? ["refund.updated", this.#refund(payment, detail)]
+                : [`charge.dispute.${detail.reversed ? "closed" : "created"}`, this.#dispute(payment, detail)];
+        // An endpoint has its own API version, so the event has only the fields that all versions share.
+        const body = JSON.stringify({ id: this.newId("evt_"), object: "event", api_version: "2020-08-27", type,
+            data: { object: { id: object.id, object: object.object, payment_intent: object.payment_intent } } });
+        this.deliver(this.webhookUrl, () => {
+            const time = seconds(this.now());
+            const signature = createHmac("sha256", this.webhookSecret).update(`${time}.${body}`).digest("hex");
+            return { "Content-Type": "application/json; charset=utf-8", "Stripe-Signature": `t=${time},v1=${signature}` };
+        }, body);
+    }
+}

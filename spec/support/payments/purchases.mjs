@@ -1,0 +1,242 @@
+// Usage: node purchases.mjs OPTIONS, where OPTIONS is JSON with `purchases`, `seed`, `key`, `secret`, `staffKey`, the
+// `webPorts` of the nodes, `stripePort` and `molliePort`.
+// Runs both fake providers with faults, buys tickets through the shop's routes, and checks where the money ended up.
+// It prints "bought" when the nodes should no longer be killed, and exits with status 0 if everything agrees.
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { FakeMollie } from "./fake_mollie.mjs";
+import { HEALTHY, seededRandom, send, sum } from "./fake_provider.mjs";
+import { FakeStripe } from "./fake_stripe.mjs";
+
+const options = JSON.parse(process.argv[2]), random = seededRandom(options.seed);
+const BUYERS = 64, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
+const FAULTS = { ...HEALTHY, delayed: 0.1, delayMs: 100, lostRequests: 0.02, lostResponses: 0.02, errors: 0.01,
+    lostWebhooks: 0.1, repeatedWebhooks: 0.2, refundMs: 1000 };
+const fakes = { stripe: new FakeStripe(options.key, options.seed + 1), mollie: new FakeMollie(options.key, options.seed + 2) };
+
+const pick = (list) => list[Math.floor(random() * list.length)];
+const anyNode = () => `http://127.0.0.1:${pick(options.webPorts)}`;
+const isTemporary = ({ status }) => status === 0 || status >= 500;
+
+/** Calls `check` until it returns a true value, and returns that value. */
+async function until(what, check) {
+    const deadline = Date.now() + PATIENCE_MS;
+    for (let tries = 1; ; tries++) {
+        const result = await check();
+        if (result) return result;
+        assert.ok(Date.now() < deadline, `timed out: ${what}`);
+        if (tries === 80) console.log(`still waiting: ${what}`);
+        await sleep(Math.min(tries * 30, 300));
+    }
+}
+
+/** Posts JSON to any node until the outcome is known. */
+function post(path, fields, headers = { Authorization: `Bearer ${options.staffKey}` }) {
+    return until(path, async () => {
+        const response = await send("POST", anyNode() + path, { "Content-Type": "application/json", ...headers },
+            JSON.stringify(fields));
+        return !isTemporary(response) && { ...response, body: JSON.parse(response.text) };
+    });
+}
+
+function bodyOf(response) {
+    assert.ok(response.status < 300, response.text);
+    return response.body;
+}
+
+let requestCount = 0;
+const write = (name, fields) => post(`/v1/${name}`, { ...fields, request: `proof-${++requestCount}` });
+const run = async (name, fields = {}) => bodyOf(await post(`/v1/${name}`, fields));
+const orderOf = (purchase) => run("order", { order: purchase.order, linearizable: true });
+
+/** Calls `work` for each number below `count`, with many calls in flight. */
+async function inParallel(count, work) {
+    let next = 0;
+    await Promise.all(Array.from({ length: BUYERS }, async () => { while (next < count) await work(next++); }));
+}
+
+// ---- The steps of a purchase ----
+
+const events = [];
+let seatsUsed = 0;
+
+/** Holds two seats that nobody has tried yet, as a new guest with an address of its own. */
+async function holdSeats(purchase) {
+    const first = seatsUsed % SEATS_PER_EVENT, event = String(Math.floor(seatsUsed / SEATS_PER_EVENT) + 1);
+    seatsUsed += 2;
+    const address = `10.${seatsUsed >> 17 & 255}.${seatsUsed >> 9 & 255}.${seatsUsed >> 1 & 255}`;
+    await (events[event] ??= write("add-event", { id: event, chart: "hall", currency: "EUR" }).then(bodyOf));
+    const seats = [`A${first + 1}`, `A${first + 2}`], headers = { "X-Forwarded-For": address };
+    const held = await post("/shop/hold", { event, seats }, headers);
+    if (held.body.code === "TAKEN") return holdSeats(purchase); // A response was lost, and with it the guest's cookie.
+    headers.Cookie = held.headers["set-cookie"][0].split(";")[0];
+    Object.assign(purchase, { event, seats, headers, order: bodyOf(held).order, price: held.body.price });
+    const contact = { name: "Ann", email: "ann@example.org", consent: true };
+    return bodyOf(await post("/shop/contact", { order: purchase.order, contact }, headers));
+}
+
+/** Starts a payment. Returns the checkout, or null if the hold has expired or has had too many attempts. */
+async function checkOut(purchase, name = pick(Object.keys(fakes))) {
+    const response = await post(`/x/${name}/pay`, { orders: [purchase.order], amount: purchase.price }, purchase.headers);
+    if (["EXPIRED", "LIMIT"].includes(response.body.code)) return null;
+    if (response.body.code === "NOTFOUND") return checkOut(purchase, name); // This node has not seen the hold yet.
+    const attempt = bodyOf(response), fake = fakes[name], payment = fake.find(attempt.url.split("/").pop());
+    return { name, fake, payment, id: payment.id, attempt: attempt.payment };
+}
+
+/** Pays at the provider. Some buyers close the tab instead of returning to the shop. */
+async function pay(purchase, checkout) {
+    assert.ok(checkout.fake.finish(checkout.id, "paid"));
+    purchase.paid.push(checkout);
+    if (random() < 0.7) await send("GET", checkout.payment.returnUrl, purchase.headers);
+}
+
+async function payAndWait(purchase, checkout) {
+    await pay(purchase, checkout);
+    await until(`${purchase.order} is booked`, async () => (await orderOf(purchase)).status === "booked");
+}
+
+/** Ends the attempt and the hold in Usher, while the buyer is still on the provider's page. */
+async function letHoldExpire(purchase) {
+    let remainingMs = 50;
+    await until(`${purchase.order} expires`, async () => {
+        // A node that was killed can have left a further attempt open.
+        for (const { payment } of await run("payments", { order: purchase.order })) {
+            bodyOf(await write("expire-payment", { payment }));
+        }
+        remainingMs = Math.min(remainingMs * 2, 3000); // A deadline that has passed on arrival is rejected.
+        await write("extend", { order: purchase.order, until: Date.now() + remainingMs });
+        await sleep(remainingMs);
+        return (await orderOf(purchase)).status === "expired";
+    });
+}
+
+// Each kind of purchase has a weight, the number of seats that the buyer must have in the end, and what happens after
+// the first checkout has started. If that returns false, the purchase starts again.
+const KINDS = {
+    "paid": [66, 2, pay],
+    "paid by a slow method": [4, 2, (purchase, checkout) => {
+        checkout.fake.finish(checkout.id, "processing");
+        return sleep(50).then(() => pay(purchase, checkout));
+    }],
+    "declined, then paid": [8, 2, async (purchase, declined) => {
+        declined.fake.decline(declined.id);
+        bodyOf(await post(`/x/${declined.name}/cancel/${declined.attempt}`, {}, purchase.headers));
+        const second = await checkOut(purchase);
+        return second !== null && pay(purchase, second);
+    }],
+    "paid twice": [4, 2, async (purchase, first) => {
+        const second = await checkOut(purchase, first.name === "stripe" ? "mollie" : "stripe");
+        return second !== null && Promise.all([pay(purchase, first), pay(purchase, second)]);
+    }],
+    "paid, and another attempt expired": [3, 2, async (purchase, first) => {
+        const second = await checkOut(purchase, first.name === "stripe" ? "mollie" : "stripe");
+        return second !== null && pay(purchase, second).then(() => first.fake.finish(first.id, "expired"));
+    }],
+    "paid late": [3, 2, (purchase, checkout) => letHoldExpire(purchase).then(() => pay(purchase, checkout))],
+    "paid after the seats were sold": [3, 0, async (purchase, checkout) => {
+        await letHoldExpire(purchase);
+        bodyOf(await write("book", { event: purchase.event, customer: "rival", seats: [purchase.seats[0]] }));
+        await pay(purchase, checkout);
+    }],
+    "cancelled": [3, 0, async (purchase, checkout) => {
+        await payAndWait(purchase, checkout);
+        bodyOf(await write("cancel", { order: purchase.order }));
+    }],
+    "partly cancelled": [3, 1, async (purchase, checkout) => {
+        await payAndWait(purchase, checkout);
+        bodyOf(await write("cancel", { order: purchase.order, seats: [purchase.seats[0]] }));
+    }],
+    "refunded in the dashboard": [1, 2, async (purchase, checkout) => {
+        await pay(purchase, checkout);
+        checkout.fake.refund(checkout.id, 333);
+    }],
+    "charged back": [2, 2, async (purchase, checkout) => {
+        await pay(purchase, checkout);
+        checkout.fake.chargeBack(checkout.id);
+        if (random() < 0.5) await sleep(50).then(() => checkout.fake.reverseChargeback(checkout.id));
+    }],
+};
+const LOTS = Object.entries(KINDS).flatMap(([kind, [weight]]) => Array(weight).fill(kind));
+
+async function buy(kind) {
+    for (;;) {
+        const purchase = { kind, paid: [] };
+        await holdSeats(purchase);
+        const checkout = await checkOut(purchase);
+        if (checkout && await KINDS[kind][2](purchase, checkout) !== false) return purchase;
+    }
+}
+
+// ---- Checks ----
+
+/** Heals the providers, expires their unpaid checkouts, and waits until no webhook or job is left. */
+async function drain() {
+    for (const fake of Object.values(fakes)) {
+        fake.settings = { ...HEALTHY };
+        for (const payment of fake.payments) fake.finish(payment.id, "expired");
+    }
+    await until("all jobs are done", async () => {
+        if (Object.values(fakes).some((fake) => fake.webhooksInFlight > 0)) return false;
+        const queues = await run("jobs", { linearizable: true });
+        assert.deepEqual(queues.filter((queue) => queue.dead > 0), []);
+        if (queues.some((queue) => queue.failing > 0)) await write("jobs", { action: "retry" }); // Skips the backoff.
+        return queues.every((queue) => queue.waiting + queue.failing === 0);
+    });
+}
+
+const ownRefunds = (payment) => payment.refunds.filter((refund) => refund.metadata);
+
+/** Checks an order against the providers' records alone: the money that Usher kept must be the price of the seats. */
+async function checkPurchase(purchase) {
+    const order = await orderOf(purchase), payments = purchase.paid.map((checkout) => checkout.payment);
+    const details = JSON.stringify({ kind: purchase.kind, order, payments });
+    const refunds = payments.flatMap(ownRefunds), isBooked = order.status === "booked";
+    assert.equal(isBooked ? order.seats.length : 0, KINDS[purchase.kind][1], details);
+    assert.equal(sum(payments) - sum(refunds), isBooked ? order.price : 0, details);
+    assert.ok(refunds.length <= 1 && refunds.every((refund) => refund.status === "made") && !order.refund_owed, details);
+}
+
+/** Checks `reconcile`. Only a lost webhook about something that began at the provider may leave a difference. */
+async function checkReconciliation() {
+    const differences = await run("reconcile");
+    for (const row of differences) {
+        const payment = fakes[row.provider].find(row.reference);
+        assert.ok(payment.chargebacks.length + payment.refunds.length > ownRefunds(payment).length, JSON.stringify(row));
+    }
+    assert.deepEqual(await run("reconcile", { record: true }), []);
+    return differences.length;
+}
+
+/** Adds up the ledger without `reconcile`, and compares it with each provider's balance. Returns the total. */
+async function checkBalances() {
+    const balances = { stripe: 0, mollie: 0 };
+    for (let page, after = 0; (page = await run("ledger", { after, limit: 1000 })).length > 0; after = page.at(-1).entry) {
+        for (const { kind, method, amount } of page) {
+            if (method in balances) balances[method] += { payment: amount, refund: -amount }[kind] ?? 0;
+        }
+    }
+    for (const [name, fake] of Object.entries(fakes)) {
+        assert.equal(balances[name], fake.payments.reduce((total, one) => total + fake.remaining(one), 0), name);
+    }
+    return balances.stripe + balances.mollie;
+}
+
+Object.defineProperty(fakes.stripe, "webhookUrl", { get: () => `${anyNode()}/x/stripe/webhook` });
+fakes.stripe.webhookSecret = options.secret;
+for (const [name, fake] of Object.entries(fakes)) {
+    fake.settings = FAULTS;
+    await fake.listen(options[`${name}Port`]);
+}
+bodyOf(await write("add-chart", { id: "hall", plan: [{ row: "A", seats: SEATS_PER_EVENT }] }));
+
+const purchases = [], startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
+await inParallel(options.purchases, async (i) => { purchases[i] = await buy(LOTS[i * 37 % LOTS.length]); });
+console.log(`bought ${purchases.length} times in ${elapsed()}`);
+await drain();
+await inParallel(purchases.length, (i) => checkPurchase(purchases[i]));
+const recorded = await checkReconciliation(), balance = await checkBalances();
+const paid = Object.values(fakes).flatMap((fake) => fake.payments).filter((payment) => payment.status === "paid");
+console.log(`${paid.length} payments, ${paid.flatMap(ownRefunds).length} refunds, ${recorded} corrections by `
+    + `reconcile --record, and ${balance} cents both in the ledger and at the providers, after ${elapsed()}`);
+process.exit(0);
