@@ -36,11 +36,11 @@ struct backlog_writer {
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
     uint64_t tail_totals[MESSAGE_KINDS]; /* The number of messages of each kind before the tail. */
-    uint64_t has_checkpoint;             /* The log index in the newest REACH record. */
+    uint64_t last_reach_index;           /* The log index in the newest REACH record. */
     uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
     struct backlog_file file; /* The file that the batch goes to, as it was before the write. */
     uint64_t full_id;         /* The previous file's ID if it needs a sync, or else 0. */
-    bool named;               /* A file was created, so the directory needs a sync. */
+    bool dir_needs_sync;      /* A file was created, so the directory needs a sync. */
     uint64_t remove_end;      /* The job removes the files below this ID. */
     int code;
     struct error error;
@@ -97,7 +97,8 @@ static int write_batch(struct backlog *b)
         code = ops->file_sync(f, &w->error);
     }
     ops->file_close(f);
-    return code == 0 && w->sync && w->named ? ops->sync_dir(b->env, b->dir, &w->error) : code;
+    return code == 0 && w->sync && w->dir_needs_sync ? ops->sync_dir(b->env, b->dir, &w->error)
+                                                     : code;
 }
 
 /* Writes the batch and deletes obsolete backlog files, on a background thread. */
@@ -144,7 +145,7 @@ static void job_done(struct env_job *job)
             w->kept = w->batch_reached;
         }
         w->unsynced = !w->sync && (wrote || w->unsynced);
-        w->named = w->named && !w->sync;
+        w->dir_needs_sync = w->dir_needs_sync && !w->sync;
     } else if (wrote) {
         w->lost = true;
     }
@@ -177,7 +178,7 @@ static void choose_file(struct backlog *b)
     w->head_len = 0;
     if (full) {
         w->full_id = w->unsynced && b->count > 0 ? newest(b)->id : 0;
-        w->named = true;
+        w->dir_needs_sync = true;
         if (b->count == FILES_MAX) {
             drop_oldest(b);
         }
@@ -266,7 +267,7 @@ void backlog_reach(struct backlog *b, uint64_t index)
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
     record_put_reach(&w->tail, index, 0);
-    w->has_checkpoint = index;
+    w->last_reach_index = index;
     next_job(b, false);
 }
 
@@ -292,9 +293,9 @@ void backlog_drop(struct backlog *b, uint64_t index)
 void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
-    if (b->reached > w->has_checkpoint) {
+    if (b->reached > w->last_reach_index) {
         record_put_reach(&w->tail, b->reached, 0);
-        w->has_checkpoint = b->reached;
+        w->last_reach_index = b->reached;
     }
     next_job(b, w->unsynced);
 }
@@ -369,9 +370,9 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     }
     bool none = b->count == 0;
     b->reached = none ? applied : b->reached;
-    w->kept = w->has_checkpoint = w->tail_from = b->reached;
+    w->kept = w->last_reach_index = w->tail_from = b->reached;
     /* The previous process may have been killed before it synced. */
-    w->unsynced = w->named = !none;
+    w->unsynced = w->dir_needs_sync = !none;
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);
     return 0;
