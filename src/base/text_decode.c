@@ -17,7 +17,7 @@ struct encoding {
 /* ---- UTF-16 and UTF-32 ---- */
 
 /* Detects UTF-16 or UTF-32 from the byte order mark. Returns false if there is no such mark. */
-static bool find_mark(const struct buf *b, struct encoding *found)
+static bool find_byte_order_mark(const struct buf *b, struct encoding *found)
 {
     /* UTF-32 is checked first, because its byte order mark starts like that of UTF-16. */
     static const struct {
@@ -126,7 +126,7 @@ static void put_word(const struct buf *b, size_t at, struct buf *word)
 
 /* Reports that the file `name` is not UTF-8, showing the first invalid word as Windows-1252.
  * Returns ERR_BADARG. */
-static int refuse_code_page(const struct buf *b, const char *name, struct error *e)
+static int reject_not_utf8(const struct buf *b, const char *name, struct error *e)
 {
     struct span valid = text_utf8_beginning(buf_span(b));
     size_t line = 1, column = 1;
@@ -161,7 +161,7 @@ static bool is_binary(const struct buf *b)
 
 /* Converts UTF-16 or UTF-32 `text` to UTF-8 in place. Bytes that are not such text are left
  * unchanged. */
-static int take_utf16(struct buf *text, const struct encoding *en, struct error *e)
+static int convert_wide_text(struct buf *text, const struct encoding *en, struct error *e)
 {
     struct buf out = BUF_INIT;
     bool is_text = convert(text, en, &out);
@@ -184,12 +184,12 @@ int text_decode(struct buf *text, const char *name, enum text_legacy legacy, str
     if (text->len == 0) {
         return 0;
     }
-    if (find_mark(text, &en) || guess_utf16(text, &en)) {
-        return take_utf16(text, &en, e);
+    if (find_byte_order_mark(text, &en) || guess_utf16(text, &en)) {
+        return convert_wide_text(text, &en, e);
     }
     struct span rest = text_without_mark(buf_span(text));
     if (legacy == TEXT_REFUSE_LEGACY && !text_is_utf8(rest) && !is_binary(text)) {
-        return refuse_code_page(text, name, e);
+        return reject_not_utf8(text, name, e);
     }
     memmove(text->data, rest.data, rest.len);
     text->len = rest.len;

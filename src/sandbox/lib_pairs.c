@@ -92,7 +92,7 @@ static void push_keys(lua_State *L, int t, lua_Integer n)
 }
 
 /* Returns the number of bits needed to represent `n`, which is at least 1. */
-static unsigned log2_of(uint64_t n)
+static unsigned bit_width(uint64_t n)
 {
     unsigned bits = 1;
     while (n >>= 1) {
@@ -160,7 +160,7 @@ int sandbox_pairs(lua_State *L)
         lua_pushinteger(L, 0);
         return 3;
     }
-    sandbox_charge(L, (uint64_t)n * log2_of((uint64_t)n));
+    sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n));
     push_keys(L, 1, n);
     lua_pushinteger(L, 0);
     lua_pushcclosure(L, keys_step, 2);

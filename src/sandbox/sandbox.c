@@ -40,7 +40,7 @@ static uint64_t cpu_ns(void)
 }
 
 /* Returns the elapsed real time in nanoseconds, from the monotonic clock. */
-static uint64_t wall_ns(void)
+static uint64_t monotonic_ns(void)
 {
     struct timespec t;
     (void)clock_gettime(CLOCK_MONOTONIC, &t);
@@ -71,7 +71,7 @@ static bool over_budget(struct sandbox *sb)
     if (sb->over) {
         return true;
     }
-    uint64_t wall = wall_ns();
+    uint64_t wall = monotonic_ns();
     sb->spent_at_check = sb->spent;
     if (sb->busy != NULL && wall - sb->busy_ns >= BUSY_NS) {
         sb->busy_ns = wall;

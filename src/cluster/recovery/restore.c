@@ -152,7 +152,7 @@ static void on_closed(void *arg)
 static void on_fatal(void *arg, const struct error *e) { (void)arg, (void)e; }
 
 /* Returns `a` followed by `b` as a new string, without adding a separator. */
-static char *join_path(const char *a, const char *b)
+static char *concatenate(const char *a, const char *b)
 {
     size_t len = strlen(a) + strlen(b) + 1;
     char *s = mem_must_alloc(len);
@@ -168,7 +168,7 @@ static struct restore *restore_new(struct env *env, const char *dir)
     for (size_t n = strlen(x->dir); n > 1 && x->dir[n - 1] == '/'; n--) {
         x->dir[n - 1] = '\0';
     }
-    x->temp_dir = join_path(x->dir, ".restoring");
+    x->temp_dir = concatenate(x->dir, ".restoring");
     return x;
 }
 
@@ -183,7 +183,7 @@ static void restore_free(struct restore *x)
 static void remove_name(void *arg, const char *name)
 {
     struct restore *x = arg;
-    char *with_slash = join_path(x->temp_dir, "/"), *path = join_path(with_slash, name);
+    char *with_slash = concatenate(x->temp_dir, "/"), *path = concatenate(with_slash, name);
     (void)x->env->ops->remove(x->env, path, NULL);
     mem_free(with_slash);
     mem_free(path);

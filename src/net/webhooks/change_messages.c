@@ -167,7 +167,7 @@ static void write_order(struct message_builder *t, int kind, const struct order 
 }
 
 /* Emits the message for the order whose seat changes were being collected, if there is one. */
-static void end_order(struct message_builder *t)
+static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
     t->change.order = NULL;
@@ -213,7 +213,7 @@ static void on_change(void *arg, const struct change *c)
     struct order_change *o = &t->change;
     uint32_t event = c->event != NULL ? c->event->number : 0;
     if (c->order != o->order) {
-        end_order(t);
+        flush_order_message(t);
         o->order = c->order; /* NULL if a seat was blocked or unblocked */
         o->event = event;
         o->same_seats = c->count == 0;
@@ -337,7 +337,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
         read_effects(&t, tx.effects, &scratch);
     }
     store_order_changes(s, on_change, &t);
-    end_order(&t);
+    flush_order_message(&t);
     reader_init(&r, t.check_ins.data, t.check_ins.len);
     while (reader_left(&r) > 0) {
         emit_check_in(&t, reader_bytes(&r));

@@ -78,7 +78,8 @@ static void count_whole_order(struct order_totals *b, struct outcome *out)
 }
 
 /* Updates the outcome's seat and money totals for an effect that sets an order's places. */
-static void count_places(struct outcome_reader *o, const struct effect *f, struct outcome *out)
+static void update_order_totals(struct outcome_reader *o, const struct effect *f,
+                                struct outcome *out)
 {
     int64_t before = totals_of(o, f->id)->price;
     update_totals(o, f->id, seats_of(f->places, f->places_count), f->price, out);
@@ -114,7 +115,7 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         case EFFECT_TAKE:
         case EFFECT_RESEAT:
             hash_places(out, &f);
-            count_places(o, &f, out);
+            update_order_totals(o, &f, out);
             out->hold_ms = f.until_ms > out->hold_ms ? f.until_ms : out->hold_ms;
             break;
         case EFFECT_AMEND:

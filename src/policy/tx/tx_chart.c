@@ -110,7 +110,7 @@ static uint32_t find_or_add(lua_State *L, struct chart_box *box, int names, stru
 
 /* Returns a category's number, adding it to the chart if necessary. An empty name means
  * "default". */
-static uint32_t find_category(lua_State *L, struct chart_box *box, struct span name)
+static uint32_t find_or_add_category(lua_State *L, struct chart_box *box, struct span name)
 {
     struct error e;
     error_clear(&e);
@@ -129,7 +129,7 @@ static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t r
     seat.label = text_field(L, "label");
     seat.alias = text_field(L, "alias");
     seat.row = row;
-    seat.category = find_category(L, box, text_field(L, "category"));
+    seat.category = find_or_add_category(L, box, text_field(L, "category"));
     struct span table = text_field(L, "table");
     seat.table = table.len > 0 ? (int32_t)find_or_add(L, box, tables, table, chart_add_table) : -1;
     seat.x = number_field(L, "x");
@@ -161,7 +161,7 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_pop(L, 1);
     seat.row = row;
     seat.table = -1;
-    seat.category = find_category(L, box, text_field(L, "category"));
+    seat.category = find_or_add_category(L, box, text_field(L, "category"));
     bool aisles = lua_getfield(L, -1, "aisles") == LUA_TTABLE;
     lua_Integer next = 1;
     sandbox_charge(L, (uint64_t)count);
@@ -221,7 +221,7 @@ static void add_area(lua_State *L, struct chart_box *box)
     error_clear(&e);
     vm_check_type(L, -1, LUA_TTABLE, "chart: an area");
     struct chart_area area = { .name = text_field(L, "name") };
-    area.category = find_category(L, box, text_field(L, "category"));
+    area.category = find_or_add_category(L, box, text_field(L, "category"));
     lua_getfield(L, -1, "capacity");
     lua_Integer n = lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
     lua_pop(L, 1);

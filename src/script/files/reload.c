@@ -101,7 +101,7 @@ static void reload_run(struct env_job *job)
 }
 
 /* Resumes the reloading task after the background job has read the scripts. */
-static void reload_read(struct env_job *job)
+static void on_scripts_read(struct env_job *job)
 {
     struct reload *r = job->arg;
     r->busy = false;
@@ -183,7 +183,7 @@ static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
     }
     *r = (struct reload){ .s = s, .env = s->env, .await = a, .owner = t->id };
     r->files = copy_script_list(s, &r->count);
-    r->job = (struct env_job){ .run = reload_run, .done = reload_read, .arg = r };
+    r->job = (struct env_job){ .run = reload_run, .done = on_scripts_read, .arg = r };
     r->busy = true;
     s->reload = r;
     s->env->ops->job(s->env, &r->job);

@@ -92,7 +92,7 @@ static size_t unsent_push_bytes(const struct resp_conn *c)
 
 /* Pushes the available updates of a resumed subscription, until none is left or too much output is
  * unsent. */
-static void on_news(void *arg)
+static void on_reader_update(void *arg)
 {
     struct subscription *s = arg;
     struct resp_conn *c = s->conn;
@@ -119,7 +119,7 @@ void push_resume(struct resp_conn *c)
     c->pushes_blocked = false;
     for (struct subscription *s = c->subs; s != NULL && !c->closing; s = s->next) {
         if (s->reader != NULL) {
-            on_news(s);
+            on_reader_update(s);
             if (c->closing) {
                 return; /* Closing the connection has freed its subscriptions. */
             }
@@ -249,8 +249,8 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     if (push_parse_channel(channel, &event)) {
         s->watch = service_watch(c->server->o.service, event, on_change, s);
     } else if (parse_resume_channel(channel, &event, &after)) {
-        s->reader =
-            event_reader_open(c->server->o.service, event, after, c->user.access, on_news, s);
+        s->reader = event_reader_open(c->server->o.service, event, after, c->user.access,
+                                      on_reader_update, s);
     }
     if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);
