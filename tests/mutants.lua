@@ -718,7 +718,8 @@ return {
     {
         name = "webhook-folder-not-synced", breaks = "undelivered messages survive a power loss",
         file = "src/net/webhooks/backlog.c",
-        from = "code == 0 && w->sync && w->named ?", to = "code == 0 && w->sync && w->named && w->code > 0 ?",
+        from = "code == 0 && w->sync && w->dir_needs_sync ?",
+        to = "code == 0 && w->sync && w->dir_needs_sync && w->code > 0 ?",
         test = "test_backlog", case = "test_survives_crashes",
     },
     {
