@@ -13,6 +13,7 @@
 
 /* ---- Settings ------------------------------------------------------------------------------- */
 
+/* Appends a JSON member whose value is `text`, or else `fallback`, or else null. */
 static void put_text(struct buf *b, const char *name, const char *text, const char *fallback)
 {
     text = text != NULL ? text : fallback;
@@ -94,6 +95,7 @@ void shop_settings(struct http_exchange *x)
 
 /* ---- Commands ------------------------------------------------------------------------------- */
 
+/* Submits the route's command with the arguments from the query string. */
 static void submit_route_command(struct http_exchange *x, exchange_result_fn on_result)
 {
     if (shop_args_from_query(x)) {
@@ -187,6 +189,7 @@ static void put_prices(struct buf *b, const struct answer *a)
     buf_put_str(b, a->code == 0 && text.len < a->json.len ? "}" : "");
 }
 
+/* Adds the prices to the event that on_event_result() saved, and sends the combined response. */
 static void on_prices_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *event = &x->shop->body;
@@ -201,6 +204,7 @@ static void on_prices_result(struct http_exchange *x, const struct answer *a)
     respond_read(x, buf_span(event), tagged_len, a);
 }
 
+/* Saves the event's JSON, and then requests its prices. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -240,6 +244,8 @@ static void add_no_referrer(struct http_exchange *x)
     response_add_header(x, "Referrer-Policy", "no-referrer");
 }
 
+/* Sends an order: the owner's view if it belongs to one of this browser's guests, and otherwise
+ * only its public fields. */
 static void on_order_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
@@ -265,6 +271,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
+/* Collects the orders of one of this browser's earlier guest identities, and continues with the
+ * next. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -275,6 +283,8 @@ static void on_earlier_orders_result(struct http_exchange *x, const struct answe
     list_next_guest(x);
 }
 
+/* Requests the orders of this browser's next earlier guest identity, or finally those of the
+ * current guest. */
 static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;

@@ -83,6 +83,8 @@ void shop_switch_guest(struct http_exchange *x, struct guest g)
     shop_put_cookies(x);
 }
 
+/* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
+ * cookie. */
 static bool has_cookie(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
