@@ -71,6 +71,7 @@ local function check_payable(tx, order, currency)
     end
 end
 
+--- Implements `start-payment`, which opens a payment attempt for the balances of the given orders.
 local function start_payment(tx, req)
     check_caller(tx)
     check_provider(req.provider)
@@ -102,6 +103,7 @@ local function started_attempt(tx, req)
     return newest
 end
 
+--- Implements `set-payment`, which updates an attempt's provider reference, data or expiry.
 local function set_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -127,6 +129,7 @@ end
 
 -- ---- Ending ----
 
+--- Implements `settle`, which records the money that a provider received for an attempt. Repeating it changes nothing.
 local function settle(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -146,6 +149,7 @@ local function settle(tx, req)
     return response_of(attempt)
 end
 
+--- Implements `expire-payment`, which closes an open attempt as expired, or as failed with --failed.
 local function expire_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -164,6 +168,7 @@ end
 
 local function show_payment(tx, req) return response_of(find_attempt(tx, req.payment)) end
 
+--- Returns a payment attempt by its ID or, with --provider, by that provider's reference.
 local function payment_by_id_or_reference(tx, req)
     if not req.provider then return show_payment(tx, req) end
     check_provider(req.provider)
@@ -171,6 +176,7 @@ local function payment_by_id_or_reference(tx, req)
         or reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider))
 end
 
+--- Implements `payments`, which lists the attempts of an order, the open ones of a provider, or all.
 local function list_payments(tx, req)
     if req.order and req.open or req.unmatched and (req.order or req.open) then
         reject("BADARG", nil, "give only one of an order, --open and --unmatched")

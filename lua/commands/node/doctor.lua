@@ -6,10 +6,12 @@ local payment_checks = node.require "node.payment_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 
+--- Builds one row of the `doctor` report. `status` is "ok", "warn" or "error".
 local function row(name, status, text, advice)
     return { check = name, status = status, text = text, advice = advice or "" }
 end
 
+--- Returns the addresses of a list of members, separated by commas.
 local function names_of(list)
     local names = {}
     for _, member in ipairs(list) do names[#names + 1] = member.address end
@@ -25,6 +27,7 @@ local function fresh(members)
     return list
 end
 
+--- Returns the report row that says how many more voters may fail.
 local function check_quorum(members)
     local voters, reachable, unreachable = 0, 0, {}
     for _, member in ipairs(members) do
@@ -51,6 +54,7 @@ local function check_quorum(members)
     return row("quorum", "ok", ("%s: %d may fail"):format(text, left))
 end
 
+--- Appends a warning to `rows` for each member that is unreachable, unresponsive, drained or not yet a voter.
 local function check_members(members, rows)
     for _, member in ipairs(members) do
         if not member.reachable then
@@ -75,6 +79,7 @@ local function check_members(members, rows)
     end
 end
 
+--- Returns the report row about the member that is furthest behind in applying the log.
 local function check_lag(members)
     local newest, worst, behind = 0, nil, 0
     for _, member in ipairs(fresh(members)) do newest = math.max(newest, member.vitals.commit) end
@@ -90,6 +95,7 @@ local function check_lag(members)
     return row("lag", "ok", behind == 0 and "no node is behind" or ("at most %d entries behind"):format(behind))
 end
 
+--- Returns the report row about the member with the slowest disk writes.
 local function check_writes(members)
     local worst
     for _, member in ipairs(fresh(members)) do
@@ -109,6 +115,7 @@ local function check_writes(members)
     return row("fsync", "ok", text)
 end
 
+--- Returns the report row about differences between the members' clocks, or a log that is ahead of this node's clock.
 local function check_clocks(members, status)
     local ahead = status.time_ms - now()
     if ahead > 1000 then
@@ -128,6 +135,7 @@ local function check_clocks(members, status)
     return row("clock", "ok", ("at most %d ms apart"):format(apart))
 end
 
+--- Returns the report row that says whether the members' states agree with this node's.
 local function check_digest(members)
     local equal, wrong = 0, {}
     for _, member in ipairs(members) do
@@ -187,6 +195,7 @@ local function members_reporting(members, key)
     return list, list[1] and list[1].vitals.policy_place or "", list[1] and list[1].vitals.policy
 end
 
+--- Returns the quoted command that displays a policy version, limited to the file if `place` is FILE:LINE.
 local function show(version, place)
     local file = place:match("^(.+):%d+$")
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
@@ -220,6 +229,7 @@ local function policy_error(reporting)
     end
 end
 
+--- Returns the report row that says whether all members run the same policy without errors.
 local function check_policy(members)
     local reporting = fresh(members)
     local trouble = policy_error(reporting)
@@ -238,6 +248,7 @@ local function check_policy(members)
         loaded == #members and "all " or loaded .. " of ", #members))
 end
 
+--- Returns the report row about full disks, or about the member with the least free space.
 local function check_disk(members)
     local full, least = {}, nil
     for _, member in ipairs(fresh(members)) do
@@ -262,6 +273,7 @@ local function check_disk(members)
     return row("disk", "ok", text)
 end
 
+--- Returns the report row about the member that is closest to its file descriptor limit.
 local function check_files(members)
     local worst, share = nil, 0
     for _, member in ipairs(fresh(members)) do
@@ -290,6 +302,7 @@ local function members_with_different_scripts(members)
     end
 end
 
+--- Returns the report row about scripts that fail on this node or differ between members.
 local function check_scripts(members)
     local first, other = members_with_different_scripts(members)
     local failed, with_errors
@@ -368,6 +381,7 @@ local function check_clients(status)
         status.resent, hours), "add --request ID to writes, or set `resends` for their user (docs/reference/resp.md)")
 end
 
+--- Returns the report row that names the leader, or says that there is none.
 local function check_leader(status)
     if status.leader == "" then
         return row("leader", "error", "there is no leader", "start the nodes that `nodes` shows as unreachable")

@@ -12,6 +12,7 @@ local function provider_names(wanted)
     return names
 end
 
+--- Runs each provider's NAME-reconcile command for the period, and returns all differences as one table.
 local function reconcile(ctx, req)
     local names, rows = provider_names(req.provider), json.list()
     if req.provider and #names == 0 then
