@@ -40,6 +40,7 @@ local function metadata_field(object, name) return type(object.metadata) == "tab
 
 -- ---- Payments ----
 
+--- Creates a Mollie payment for an attempt, and returns its reference and checkout URL.
 local function start(ctx, attempt, checkout)
     local payment, message, status = send(ctx, "POST", "/v2/payments", {
         amount = to_mollie(attempt.amount, attempt.currency), description = checkout.description,
@@ -61,6 +62,7 @@ local function has_returns(payment)
     return from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0
 end
 
+--- Asks Mollie for the current status and amount of an attempt's payment.
 local function fetch(ctx, attempt)
     local payment = request(ctx, "GET", path_of(attempt.reference))
     return { status = STATUSES[payment.status] or "open", amount = from_mollie(payment.amount),
@@ -71,6 +73,7 @@ end
 --- Cancels a payment. Mollie allows that only for some methods, and otherwise responds with an error.
 local function cancel(ctx, attempt) request(ctx, "DELETE", path_of(attempt.reference)) end
 
+--- Calls `visit` for each completed Usher payment at Mollie that was created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v2/payments", function(payment)
         if time(payment.createdAt) // 1000 < from // 1000 then return false end
@@ -86,6 +89,7 @@ end
 
 local REFUND_STATUSES = { refunded = "made", failed = "failed", canceled = "failed" }
 
+--- Converts a Mollie refund to the form that usher.payments expects.
 local function describe_refund(refund)
     return { reference = refund.id, amount = from_mollie(refund.amount),
         status = REFUND_STATUSES[refund.status] or "pending", key = metadata_field(refund, "usher_refund") }
@@ -98,12 +102,14 @@ local function refund(ctx, wanted)
         wanted.idempotency_key))
 end
 
+--- Returns all refunds of the Mollie payment with this reference.
 local function refunds(ctx, reference)
     local list = {}
     each(ctx, path_of(reference) .. "/refunds", function(one) list[#list + 1] = describe_refund(one) end)
     return list
 end
 
+--- Returns all chargebacks of the Mollie payment with this reference. A reversed one counts as failed.
 local function chargebacks(ctx, reference)
     local list = {}
     each(ctx, path_of(reference) .. "/chargebacks", function(one)

@@ -43,12 +43,14 @@ end
 -- Stripe's unit differs from that of ISO 4217 for these currencies. Each pair is a multiplier and a divisor.
 local SCALES = { ISK = { 100, 1 }, UGX = { 100, 1 }, MGA = { 1, 100 } }
 
+--- Converts an amount in minor units to Stripe's unit, which differs for a few currencies.
 local function to_stripe(amount, currency)
     local scale = SCALES[currency] or { 1, 1 }
     if amount * scale[1] % scale[2] ~= 0 then error("Stripe accepts only whole amounts of " .. currency, 0) end
     return amount * scale[1] // scale[2]
 end
 
+--- Converts an amount in Stripe's unit to minor units.
 local function from_stripe(amount, currency)
     local scale = SCALES[currency:upper()] or { 1, 1 }
     return amount * scale[2] // scale[1]
@@ -56,6 +58,7 @@ end
 
 -- ---- Payments ----
 
+--- Creates a Stripe Checkout session for an attempt, and returns its reference and URL.
 local function start(ctx, attempt, checkout)
     local session, message, status = send(ctx, "POST", "/v1/checkout/sessions", {
         mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
@@ -76,6 +79,7 @@ end
 
 local function has_returns(charge) return charge.amount_refunded > 0 or charge.disputed end
 
+--- Asks Stripe whether an attempt's Checkout session is open, paid, failed or expired.
 local function fetch(ctx, attempt)
     local session = request(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
         { expand = { "payment_intent.latest_charge" } })
@@ -91,10 +95,12 @@ local function fetch(ctx, attempt)
     return { status = session.status == "complete" and has_failed and "failed" or "open" }
 end
 
+--- Expires an attempt's Checkout session, so that it can no longer be paid.
 local function cancel(ctx, attempt)
     request(ctx, "POST", "/v1/checkout/sessions/" .. url.encode(attempt.reference) .. "/expire")
 end
 
+--- Calls `visit` for each successful Usher charge at Stripe that was created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v1/charges", { created = { gte = from // 1000 } }, function(charge)
         local attempt = (charge.metadata or {}).usher_payment
@@ -108,17 +114,20 @@ end
 
 local REFUND_STATUSES = { succeeded = "made", failed = "failed", canceled = "failed" }
 
+--- Converts a Stripe refund to the form that usher.payments expects.
 local function describe_refund(refund)
     return { reference = refund.id, amount = from_stripe(refund.amount, refund.currency),
         status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund }
 end
 
+--- Asks Stripe to make the refund `wanted`, and returns its description.
 local function refund(ctx, wanted)
     return describe_refund(request(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
         amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
         wanted.idempotency_key))
 end
 
+--- Returns all refunds of the Stripe payment intent with this reference.
 local function refunds(ctx, reference)
     local list = {}
     each(ctx, "/v1/refunds", { payment_intent = reference }, function(one) list[#list + 1] = describe_refund(one) end)
@@ -128,6 +137,7 @@ end
 -- Stripe withdraws the money when a dispute opens. Other statuses are inquiries, which move no money.
 local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed" }
 
+--- Returns all disputes of the Stripe payment intent with this reference.
 local function chargebacks(ctx, reference)
     local list = {}
     each(ctx, "/v1/disputes", { payment_intent = reference }, function(dispute)

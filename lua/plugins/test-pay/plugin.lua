@@ -22,11 +22,13 @@ local CHECKOUT_PAGE = html.template [[<!doctype html>
 
 local function is_allowed(ctx) return crypto.equal(ctx.secrets.allow, "free tickets") end
 
+--- Starts a pretend payment, and returns the URL of this plugin's own checkout page.
 local function start(ctx, attempt, checkout)
     if not is_allowed(ctx) then return nil, "test payments are not allowed here" end
     return { reference = attempt.payment, url = (checkout.return_url:gsub("/return/(%w+)$", "/checkout/%1")) }
 end
 
+--- Returns the status of a pretend payment: the outcome that the buyer chose, or else open or expired.
 local function fetch(ctx, attempt)
     local outcome = is_allowed(ctx) and attempt.data.outcome or attempt.expires_at <= now() and "expired" or "open"
     return { status = outcome, amount = attempt.amount, currency = attempt.currency }
