@@ -78,6 +78,8 @@ local function is_reusable(ctx, attempt, orders, amount)
     return matches
 end
 
+--- Returns what a provider needs to create a checkout: the buyer's email and language, the URLs and the earliest event
+--- start.
 local function checkout_details(ctx, req, attempt, orders)
     local details = { email = orders[1].contact.email, language = orders[1].contact.language,
         description = "Tickets " .. orders[1].order, webhook_url = ("%s/x/%s/webhook"):format(req.site, ctx.name),
@@ -108,6 +110,7 @@ local function create_checkout(provider, ctx, attempt, details)
     return { body = guest_view(attempt) }
 end
 
+--- Handles a guest's request to pay: reuses a matching open attempt, or starts a new one with the provider.
 local function pay(provider, ctx, req)
     local orders, rejection = payable_orders(ctx, req)
     if not orders then return rejection end
@@ -128,6 +131,7 @@ end
 
 -- ---- Following a payment ----
 
+--- Responds with the status of the guest's own payment attempt.
 local function show_status(_, ctx, req)
     local attempt = guests_attempt(ctx, req)
     return attempt and { body = guest_view(attempt) } or problem("NOTFOUND", "there is no such payment")
