@@ -44,6 +44,8 @@ static struct span check_order_id(lua_State *L)
     return vm_to_span(L, 2);
 }
 
+/* Returns the number of a ledger entry from stack position `index`, or rejects the request. `what`
+ * names the argument. */
 static uint32_t check_serial(lua_State *L, int index, const char *what)
 {
     lua_Integer serial = vm_check_integer(L, index, what);

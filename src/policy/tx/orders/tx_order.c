@@ -54,6 +54,8 @@ static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms
     rules_enforce(L, -1);
 }
 
+/* Rejects an extension beyond the maximum duration `max_ms`. `end_ms` is the latest expiry that is
+ * allowed. */
 static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
 {
     struct error e = { 0 };
@@ -145,6 +147,7 @@ struct finish_options {
     int64_t keep;
 };
 
+/* Reads the optional table of flags that tx:finish takes. */
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
     static const char *const names[] = { "refund_fees", "owed", "force", "keep", NULL };
@@ -359,6 +362,7 @@ static int do_amend(lua_State *L)
 
 static int tx_amend(lua_State *L) { return hooks_atomic(L, do_amend); }
 
+/* Implements tx:block(seats [, reason]) or tx:unblock(seats), according to `kind`. */
 static int do_block(lua_State *L, enum effect_kind kind)
 {
     object_check_tx(L);
