@@ -5,6 +5,7 @@ local is_label = require("engine.questions").is_label
 
 local M = {}
 
+--- Returns true if `value` is a table with a valid `label`, an optional boolean `at_door` and nothing else.
 local function is_payment_method(value)
     if type(value) ~= "table" or value.label == nil or not is_label(value.label) then return false end
     for key, member in pairs(value) do
