@@ -19,6 +19,7 @@ local function fold(line)
     return table.concat(parts, "\r\n")
 end
 
+--- Formats a time as an iCalendar date and time in UTC, such as 20260501T180000Z.
 local function utc(ms)
     local date = time.date(ms)
     return ("%sT%sZ"):format(date.date:gsub("-", ""), (date.time:gsub(":", "")))

@@ -49,6 +49,7 @@ local function format_time(translate, ms, event)
         time = date.time:sub(1, 5) .. ((event.zone or event.utc_offset_ms) and "" or " UTC") })
 end
 
+--- Formats an amount of money with the decimal mark of the buyer's language.
 local function format_amount(translate, amount, currency)
     return (money.format(amount, currency):gsub("%.", { ["."] = translate "decimal_mark" }))
 end
@@ -142,6 +143,7 @@ local function build_view(facts, ctx)
     return view, attachments
 end
 
+--- Returns the plain-text body of a mail, from the same data as its HTML body.
 local function render_text(view)
     local paragraphs = { table.unpack(view.opening) }
     local function add(lines)

@@ -41,6 +41,8 @@ end
 ---@return string
 function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
 
+--- Returns an event attribute as text of at most TEXT_CHARACTERS_MAX characters, or nil if it is not a string or
+--- number.
 local function attribute_text(value)
     if type(value) ~= "string" and type(value) ~= "number" then return nil end
     value = tostring(value)

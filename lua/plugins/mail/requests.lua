@@ -99,6 +99,7 @@ function M.forget(tx, customer)
     return #keys > 0
 end
 
+--- Returns true if a stored address has expired, or its event has started or was cancelled or removed.
 local function is_outdated(tx, request)
     if request.expires_at <= tx.now then return true end
     if not request.event then return false end

@@ -39,6 +39,7 @@ local function schedule_reminders(tx, order)
     end
 end
 
+--- Queues a mail of this kind with the order's tickets, and schedules its reminders.
 local function send_tickets(tx, order, kind)
     M.enqueue(tx, order, kind)
     schedule_reminders(tx, order)
@@ -51,6 +52,7 @@ function M.booked(tx, order)
     if is_booked_with_address(order) and order.booked_at >= tx.now then send_tickets(tx, order, "booked") end
 end
 
+--- The hook that mails the new tickets when a booked order's seats have changed.
 function M.reseat(tx, order)
     if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
 end
@@ -60,10 +62,12 @@ function M.give(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
 
+--- The hook that schedules reminders for the new order, `part`, after a split.
 function M.split(tx, _, _, part)
     if is_booked_with_address(part) then schedule_reminders(tx, part) end
 end
 
+--- The hook that queues a mail about the cancelled places, `gone`, with the amount to be refunded.
 function M.cancel(tx, order, gone)
     if not (order.booked_at and content.address(order)) then return end
     local called_off = gone[1] and gone[1].event and gone[1].event.attributes.cancelled == true
@@ -80,6 +84,7 @@ end
 
 local PAST_AFTER_MS = 6 * 3600 * 1000 -- A latecomer may still need the tickets after the start.
 
+--- Returns true if all of the order's events started at least PAST_AFTER_MS ago.
 local function is_past(tx, order)
     for _, place in ipairs(order.seats) do
         if (place.event.starts_at or tx.now) + PAST_AFTER_MS > tx.now then return false end

@@ -17,6 +17,8 @@ local function event_of(order)
     return event
 end
 
+--- Returns true if an order may move from the event `from` to `to`: an open event with the same title and currency,
+--- before its deadline.
 local function is_other_date(tx, from, to)
     return from ~= nil and to ~= from and to.status == "open" and terms.deadline(tx, to) > tx.now
         and from.attributes.title ~= nil and to.attributes.title == from.attributes.title

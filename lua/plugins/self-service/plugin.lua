@@ -6,6 +6,7 @@ local resale = require "resale"
 local terms = require "terms"
 local words = require "words"
 
+--- Cancels the tickets that the buyer selected, keeps the cancellation fee, and records the rest as a refund owed.
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
@@ -24,6 +25,7 @@ local function new_guest(tx)
     return "guest-" .. table.concat(digits)
 end
 
+--- Gives the selected tickets to another person, under a new guest ID and with their name and email.
 local function pass(tx, req)
     local order = req.order
     local places, _, is_whole = terms.select(tx, order, "pass", req.tickets)

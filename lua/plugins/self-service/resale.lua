@@ -25,6 +25,7 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.id)) end
 local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
 
+--- Returns true if an open event has no free places beyond those offered for resale, and can take another offer.
 local function is_event_sold_out(tx, event)
     local free, offered = event.counts.free, #tx:keys(event_prefix(event))
     for _, area in ipairs(event:areas()) do free = free + math.max(area.free, 0) end
@@ -50,11 +51,13 @@ end
 ---@return boolean
 function M.has_offers(tx, order) return tx:get("seller/" .. order.id) ~= nil end
 
+--- Adds `change` to the stored number of an order's open resale offers.
 local function count_offers(tx, order_id, change)
     local count = (tx:get("seller/" .. order_id) or 0) + change
     tx:set("seller/" .. order_id, count > 0 and count or nil)
 end
 
+--- Deletes a resale offer, and lowers its order's count of offers.
 local function delete_offer(tx, key, offer)
     tx:set(key, nil)
     count_offers(tx, offer.order, -1)
