@@ -40,9 +40,9 @@ local function has_seat_rules(tx, event)
 end
 
 -- Returns whether every event has at least `count` free seats, counting those that a move gives up.
-local function enough_free_seats(events, count, leaves)
+local function enough_free_seats(events, count, vacated)
     for _, event in ipairs(events) do
-        if event.counts.free + #leaves < count then return false end
+        if event.counts.free + #vacated < count then return false end
     end
     return true
 end
@@ -67,15 +67,16 @@ end
 --- at each. Returns nil if there are none. The caller must still evaluate the whole request with these seats.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats.
----@param ask { customer: string, hold?: integer, order?: Order, leaves?: Place[] }
+---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } It gives up `leaves`.
 ---@return Seat[]|nil
-function M.find(tx, wanted, ask)
+function M.find(tx, wanted, request)
     local events, index, count = by_event(wanted)
-    local leaves = ask.leaves or {}
-    if not events or not enough_free_seats(events, count, leaves) or tx:used() >= USED_MAX then return nil end
+    local vacated = request.leaves or {}
+    if not events or not enough_free_seats(events, count, vacated) or tx:used() >= USED_MAX then return nil end
     local best = tx:settings(events[1]).best or {}
-    local done, seats = tx:attempt(tx.best, tx, { event = events, customer = ask.customer, count = count,
-        hold = ask.hold, order = ask.order, leaves = leaves[1] and leaves, orphans = best.orphans,
+    -- `orphans` is the policy's setting for whether a block may leave a single free seat beside it.
+    local done, seats = tx:attempt(tx.best, tx, { event = events, customer = request.customer, count = count,
+        hold = request.hold, order = request.order, leaves = vacated[1] and vacated, orphans = best.orphans,
         score = score_near(tx, events, wanted[1].seat), tries = TRIES })
     if not done or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
     local at, out = {}, {}
