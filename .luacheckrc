@@ -12,6 +12,7 @@ files["lua/engine"] = { read_globals = vm }
 files["lua/usher/rules/*.lua"] = { read_globals = vm }
 files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail",
     "now", "time", "date", "sleep", "log" } }
+files["lua/templates"] = files["lua/plugins"]
 files["lua/usher/payments"] = { read_globals = { "json" } }
 files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
@@ -29,5 +30,7 @@ files["spec"] = { std = "+busted" }
 files["tests/fuzz/policy/storm_spec.lua"] = { std = "+busted" }
 files["config.lua"] = { read_globals = { "env" } }
 files["contrib/**/config.lua"] = { read_globals = { "env" } }
+files["lua/templates/**/*_spec.lua"] = { std = "+busted" }
+files["lua/plugins/**/*_spec.lua"] = { std = "+busted" }
 files["lua/policy/**/*_spec.lua"] = { std = "+busted", read_globals = vm }
 files["lua/usher/types.lua"] = { ignore = { "121", "21.", "24.", "631" } } -- This file has only annotations.

@@ -89,11 +89,12 @@ endif()
 # ---- Lua files, compiled in -------------------------------------------------
 file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.lua
      ${PROJECT_SOURCE_DIR}/lua/engine/*.lua ${PROJECT_SOURCE_DIR}/lua/console/*.lua
-     ${PROJECT_SOURCE_DIR}/lua/node/*.lua
+     ${PROJECT_SOURCE_DIR}/lua/node/*.lua ${PROJECT_SOURCE_DIR}/lua/templates/*
      ${PROJECT_SOURCE_DIR}/lua/commands/*.lua ${PROJECT_SOURCE_DIR}/lua/plugins/*
      ${PROJECT_SOURCE_DIR}/lua/policy/*.lua ${PROJECT_SOURCE_DIR}/lua/hooks/*.lua
      ${PROJECT_SOURCE_DIR}/lua/scripts/*.lua ${PROJECT_SOURCE_DIR}/lua/scripts/*.json)
-list(FILTER USHER_LUA EXCLUDE REGEX "_spec[.]lua$")
+# The specs of plugins stay, for `usher plugin test` and `usher plugin new`.
+list(FILTER USHER_LUA EXCLUDE REGEX "/lua/policy/[^/]+/[^/]+_spec[.]lua$")
 set(USHER_EMBED ${PROJECT_BINARY_DIR}/embed_files.c)
 add_custom_command(
   OUTPUT ${USHER_EMBED}

@@ -12,6 +12,7 @@ local PAGES = {
     { "guides/deploy-policy", 6, manual.CINEMA },
     { "guides/plugins", 8, manual.CINEMA },
     { "guides/write-plugin", 4, manual.CINEMA },
+    { "guides/test-plugin", 3 },
     { "guides/guests", 2, manual.CINEMA },
     { "guides/jobs", 5, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },

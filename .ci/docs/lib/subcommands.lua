@@ -102,6 +102,20 @@ return {
         example = "usher policy check mine",
     },
     {
+        name = "plugin new", since = "0.3.0", usage = "plugin new FOLDER [--from NAME]",
+        description = "Creates a folder with a small working plugin and its specs. It needs no cluster.",
+        options = { { "FOLDER", "The folder to create. Its name becomes the plugin's name." },
+            { "--from NAME", "Copy this shipped plugin instead. The copy keeps the name NAME." } },
+        example = "usher plugin new thanks",
+    },
+    {
+        name = "plugin test", since = "0.3.0", usage = "plugin test PLUGIN [BUSTED-OPTION...]",
+        description = "Loads a plugin and runs its `*_spec.lua` files, without a cluster. `plugin install` does the "
+            .. "same first, unless you pass `--no-test`.",
+        options = { { "PLUGIN", "A folder with `plugin.lua`, or the name of a plugin that is shipped with Usher." } },
+        example = "usher plugin test sales-report",
+    },
+    {
         name = "plugin check", since = "0.3.0", usage = "plugin check PLUGIN",
         description = "Loads a plugin on your machine and shows what it asks for, or reports an error with its file "
             .. "and line. It needs no cluster. The other verbs are described under [`plugin`](#plugin).",

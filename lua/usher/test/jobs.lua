@@ -7,7 +7,6 @@ local ADMIN = { user = { name = "test", access = "admin" } }
 --- House:run_jobs stops after this many rounds, because handlers that keep enqueuing due jobs would never finish.
 local ROUNDS_MAX = 100
 
----@class House
 local House = {}
 
 --- Runs a command in the fixture as an admin and returns its response. A rejection raises an error.

@@ -14,7 +14,7 @@ if has_compatibility then compatibility.exit = function(code) exit(code == 0, tr
 
 local ok, runner = pcall(require, "busted.runner")
 if not ok then
-    fail("`policy test` runs specs with busted, which is not installed here: apt-get install lua-busted")
+    fail("Usher runs specs with busted, which is not installed here: apt-get install lua-busted")
 end
 
 -- For a spec file, run only that file. For any other file, run all specs in its folder.

@@ -118,7 +118,7 @@ static const struct usage {
       "usher config password         prompt for a password and print its hash for config.lua\n" },
     { "policy", "usher policy test|check|deploy|diff|rehearse PATH, list, show, rollback   (usher "
                 "policy --help)\n" },
-    { "plugin", "usher plugin check|install FOLDER, list, show, set, disable, rollback...   (usher "
+    { "plugin", "usher plugin new|check|test|install FOLDER, list, show, set, rollback...   (usher "
                 "plugin --help)\n" },
     { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
               "a seating plan\n" },

@@ -109,6 +109,13 @@ void plugins_push(lua_State *L, const struct store *s, bool with_files)
     }
 }
 
+/* Returns whether a built-in file is a spec. `plugin test` needs those, but a bundle does not. */
+static bool is_spec(const char *name)
+{
+    const char *end = strrchr(name, '_');
+    return end != NULL && strcmp(end, "_spec") == 0;
+}
+
 bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];
@@ -118,7 +125,7 @@ bool plugin_shipped(struct span name, struct buf *bundle)
         return false;
     }
     for (const struct embed_file *f = embed_files; bundle != NULL && f->name != NULL; f++) {
-        if (strncmp(f->name, folder, (size_t)len) == 0) {
+        if (strncmp(f->name, folder, (size_t)len) == 0 && !is_spec(f->name)) {
             /* Only Lua files lose their extension when they are compiled in. */
             const char *file = f->name + len;
             (void)snprintf(path, sizeof path, "%s%s", file,

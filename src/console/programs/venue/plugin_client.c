@@ -1,8 +1,8 @@
-/* Implements `usher plugin check` and `usher plugin install`, which read a folder on this machine.
+/* Implements `usher plugin new|check|test|install`, which use a folder on this machine.
  * The other verbs are passed to the cluster's `plugin` command (lua/commands/node/plugin.lua).
  *
  * An installation has these steps:
- *   1 Read the files, and load them in a local VM.
+ *   1 Read the files, load them in a local VM, and run the specs unless --no-test was given.
  *   2 Let the cluster check them and the settings, with a dry run.
  *   3 Show what the plugin asks for, and prompt unless --yes was given.
  *   4 Send `install-plugin --expect` with the revision that step 2 saw.
@@ -30,9 +30,11 @@
 void plugin_usage(FILE *out)
 {
     (void)fputs(
-        "usage: usher plugin check PLUGIN          load it locally and show what it asks for\n"
+        "usage: usher plugin new FOLDER [--from NAME]   start from a template or a shipped plugin\n"
+        "       usher plugin check PLUGIN               load it locally and show what it asks for\n"
+        "       usher plugin test PLUGIN [BUSTED-OPTION...]   run its *_spec.lua files\n"
         "       usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]\n"
-        "                                   [--author WHO] [--dry-run]\n"
+        "                                   [--author WHO] [--dry-run] [--no-test]\n"
         "       usher plugin list | show NAME [--only FILE]\n"
         "       usher plugin set NAME SETTING=VALUE... [--unset SETTING]\n"
         "       usher plugin enable NAME | disable NAME\n"
@@ -193,9 +195,9 @@ static void print_permissions(FILE *out, struct span response, const char *state
     }
 }
 
-/* Runs `usher plugin check`. Returns 0 if the plugin is valid, 1 if it is invalid, and 2 if there
- * is no plugin to check. */
-static int check_program(const char *word)
+/* Loads a plugin, and prints its permissions unless `quiet` is true. Returns 0 if the plugin is
+ * valid, 1 if it is invalid, and 2 if there is no plugin to check. */
+static int check_program(const char *word, bool quiet)
 {
     struct buf source = BUF_INIT;
     struct policy_response response = { 0 };
@@ -207,7 +209,7 @@ static int check_program(const char *word)
     } else if (check_locally(word, buf_span(&source), &response, &e) != 0) {
         render_error(&e, SPAN_EMPTY);
         status = EXIT_FAILED;
-    } else {
+    } else if (!quiet) {
         print_permissions(stdout, buf_span(&response.json), "is valid");
     }
     policy_response_free(&response);
@@ -215,7 +217,52 @@ static int check_program(const char *word)
     return status;
 }
 
+/* Runs `usher plugin test PLUGIN [BUSTED-OPTION...]`. `argv` starts with PLUGIN. */
+static int test_program(int argc, char **argv)
+{
+    struct error e;
+    error_clear(&e);
+    int status = check_program(argv[0], true);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (!is_shipped(argv[0])) {
+        return plugin_run_specs(argv[0], argc - 1, argv + 1, false);
+    }
+    int rc = plugin_run_shipped_specs(argv[0], argc - 1, argv + 1, &status, &e);
+    return rc == 0 ? status : report_error(&e);
+}
+
+/* Runs `usher plugin new FOLDER [--from NAME]`. `argv` starts with FOLDER. */
+static int new_program(int argc, char **argv)
+{
+    struct error e;
+    error_clear(&e);
+    bool copies = argc == 3 && strcmp(argv[1], "--from") == 0;
+    if ((argc != 1 && !copies) || argv[0][0] == '-') {
+        plugin_usage(stderr);
+        return EXIT_USAGE;
+    }
+    if (plugin_create(argv[0], copies ? argv[2] : NULL, &e) != 0) {
+        return report_error(&e);
+    }
+    (void)printf("Created %s. Run its specs with `usher plugin test %s%s`.\n", argv[0],
+                 is_shipped(argv[0]) ? "./" : "", argv[0]);
+    return EXIT_DONE;
+}
+
 /* ---- Installing ---- */
+
+/* Runs the specs in a plugin's folder, and returns ERR_DENIED if they fail. */
+static int require_passing_specs(const char *folder, struct error *e)
+{
+    if (plugin_run_specs(folder, 0, NULL, true) == EXIT_DONE) {
+        return 0;
+    }
+    error_set(e, ERR_DENIED, "the specs of %s failed, so nothing was installed", folder);
+    error_hint(e, "fix the plugin or its specs, or use --no-test to install without running them");
+    return ERR_DENIED;
+}
 
 static int confirm_installation(struct error *e)
 {
@@ -243,7 +290,8 @@ static int send_installation(struct client *c, struct span source, int argc, cha
     words[n++] = span_of(INSTALL_COMMAND);
     words[n++] = source;
     for (int i = 0; i < argc; i++) {
-        if (strcmp(argv[i], "--yes") != 0 && strcmp(argv[i], "--dry-run") != 0) {
+        if (strcmp(argv[i], "--yes") != 0 && strcmp(argv[i], "--dry-run") != 0 &&
+            strcmp(argv[i], "--no-test") != 0) {
             words[n++] = span_of(argv[i]);
         }
     }
@@ -287,6 +335,9 @@ static int install_program(struct client *c, const char *format, int argc, char 
     if (rc == 0 && !is_shipped(argv[0])) { /* The leader installs its own copy of a shipped one. */
         rc = check_locally(argv[0], buf_span(&source), &checked, &e);
     }
+    if (rc == 0 && !is_shipped(argv[0]) && !is_option_given(argc, argv, "--no-test")) {
+        rc = require_passing_specs(argv[0], &e);
+    }
     if (rc == 0) {
         rc = send_installation(c, buf_span(&source), argc - 1, argv + 1, &json, &e);
     }
@@ -328,14 +379,22 @@ static bool cluster_has_own_command(struct client *c)
 
 bool plugin_is_local(int argc, char **argv)
 {
-    return argc == 2 && strcmp(argv[0], "check") == 0 &&
+    if (argc > 0 && strcmp(argv[0], "new") == 0) {
+        return true;
+    }
+    return argc >= 2 &&
+           (strcmp(argv[0], "test") == 0 || (argc == 2 && strcmp(argv[0], "check") == 0)) &&
            (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
 }
 
 int plugin_main(const struct console_options *o, int argc, char **argv)
 {
+    if (o == NULL && strcmp(argv[0], "new") == 0) {
+        return new_program(argc - 1, argv + 1);
+    }
     if (o == NULL) {
-        return check_program(argv[1]);
+        return strcmp(argv[0], "test") == 0 ? test_program(argc - 1, argv + 1)
+                                            : check_program(argv[1], false);
     }
     if (argc > 1 && strcmp(argv[0], "install") == 0 && argv[1][0] != '{' && argv[1][0] != '-') {
         const struct client_options co = { .addresses = o->addresses,

@@ -196,7 +196,7 @@ static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e
 
 /* ---- Running specs ---- */
 
-static int spawn_self(char **argv, bool to_stderr)
+int spawn_self(char **argv, bool to_stderr)
 {
     posix_spawn_file_actions_t actions;
     pid_t child;
@@ -236,7 +236,7 @@ static bool folder_of(const char *path, char *out)
     return true;
 }
 
-static size_t count_specs(const char *path)
+size_t count_specs(const char *path)
 {
     char folder[PATH_MAX], pattern[PATH_MAX + 16];
     glob_t found;

@@ -31,6 +31,21 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
 bool is_option_given(int argc, char **argv, const char *option);
 /* Returns the name of the local user, which is recorded as the author of a policy or a plugin. */
 const char *author_name(void);
+/* Runs this program with the NULL-terminated `argv`, and returns its exit status. If `to_stderr` is
+ * true, its standard output goes to standard error. */
+int spawn_self(char **argv, bool to_stderr);
+/* Returns the number of *_spec.lua files in the folder `path`, or in the folder of that file. */
+size_t count_specs(const char *path);
+
+/* Creates `folder` with a copy of the plugin `shipped`, or with the template if that is NULL.
+ * Returns ERR_BADARG, ERR_NOTFOUND or ERR_IO, and then leaves nothing behind. */
+int plugin_create(const char *folder, const char *shipped, struct error *e);
+/* Runs the specs in a plugin's folder in a child process, with the options in `argv`. Returns the
+ * exit status, which is EXIT_DONE if there are no specs. */
+int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr);
+/* Runs the specs of a shipped plugin in a temporary folder, and stores the exit status. Returns
+ * ERR_NOTFOUND or ERR_IO if they could not be run. */
+int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *status, struct error *e);
 
 void plugin_usage(FILE *out);
 /* Returns true if `usher plugin` needs no cluster for these arguments. */

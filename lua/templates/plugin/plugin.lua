@@ -1,0 +1,29 @@
+-- This plugin thanks each buyer by mail. Replace it with your own code.
+return plugin {
+    name = "my-plugin", version = "0.1", summary = "Thanks each buyer by mail",
+    settings = { subject = { "string", default = "Thank you", help = "the subject of the mail" } },
+    needs = { commands = { "order" }, mail = true },
+
+    -- Hooks run inside the transaction. They share no variables with jobs and routes, and cannot wait for anything.
+    hooks = {
+        booked = function(tx, order)
+            if order.contact and order.contact.email then tx:enqueue("thank", { order = order.id }) end
+        end,
+    },
+    -- A job runs on the leader after the commit, at least once. If it raises an error, it is tried again later.
+    jobs = {
+        thank = function(ctx, job)
+            local order = assert(usher.order { job.data.order })
+            if not order.contact then return end -- The customer has been forgotten since.
+            assert(mail { to = order.contact.email, subject = ctx.settings.subject, id = job.id,
+                text = ("Thank you for your order %s."):format(order.order) })
+            ctx:set("last", { order = order.order, time = now() })
+        end,
+    },
+    -- Every node serves the routes below /x/my-plugin/.
+    routes = {
+        { "GET", "/last", access = "operator", run = function(ctx)
+            return { body = ctx:get "last" or {} }
+        end },
+    },
+}
