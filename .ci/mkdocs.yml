@@ -40,6 +40,8 @@ nav:
       - Plugins:
           - guides/plugins.md
           - guides/write-plugin.md
+          - guides/test-plugin.md
+          - guides/plugin-pages.md
       - Script and integrate:
           - guides/command-line.md
           - guides/console.md

@@ -46,8 +46,8 @@ confirmed. However, `cancel`, `cancel-seat` and `split` can leave a booking that
 prevent that, reject the change in the hook `cancel` or `split`, or replace the command with your own.]]
 
 local TESTS_INTRODUCTION = [[
-The module `usher.test` runs a policy in the real engine without a cluster. Run a folder's specs with
-`usher policy test DIR`.
+The module `usher.test` runs policies, plugins and node scripts in the real engine without a cluster. Run a folder's
+specs with `usher policy test DIR` or `usher plugin test DIR`.
 
 ```lua
 local test = require "usher.test"
@@ -62,10 +62,11 @@ local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
 local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",
-    "lua/engine/dates.lua", "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua" }
+    "lua/engine/dates.lua", "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua",
+    "lua/engine/plugin_page.lua" }
 local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json" },
-    { "Plugins", "PluginSpec PluginNeeds PluginSetting" },
+    { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage" },
     { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions ConfirmOptions RefundOptions JobOptions BestOptions BestFailure "

@@ -5,6 +5,7 @@ local settings = require "engine.plugin_settings"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
 local RECORD, REVISION, FILES, DATA = "\1plugin/", "\1plugin-revision/", "\1plugin-files/", "\1plugin-data/"
+local USAGE = "\1plugin-usage/"
 
 local PLUGINS_MAX = 32 -- The same as in src/base/limits.h.
 local FILES_MAX = 256
@@ -81,7 +82,10 @@ local function permissions_of(manifest)
     end
     for _, name in ipairs(manifest.timers) do add("run the timer %s", name) end
     if manifest.questions > 0 then add "ask buyers questions" end
-    if manifest.page then add "add to the shop or the staff page" end
+    if manifest.price then add "change the prices of tickets" end
+    local page = manifest.page or {}
+    for _, entry in ipairs(page.menu or {}) do add("add '%s' to the menu of the box office", entry.label) end
+    if next(page.slots or {}) then add "run its own scripts in the shop's pages" end
     return out
 end
 
@@ -351,6 +355,7 @@ local function details(tx, record)
     local out, manifest = list_entry(record), record.manifest
     out.permissions, out.secrets, out.jobs = permissions_of(manifest), manifest.secrets, manifest.jobs
     out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
+    out.data_bytes = tx:get(USAGE .. record.name) or 0
     for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
     for _, one in ipairs(revisions_of(tx, record.name)) do
         table.insert(out.revisions, 1, { revision = one.revision, version = one.manifest.version, author = one.author,
@@ -375,6 +380,22 @@ local function read(tx, req)
         end
     end
     return out
+end
+
+local ACCESS_LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
+
+--- Returns the menu entries of the enabled plugins that the user may open.
+local function menu(tx)
+    local list = json.list {}
+    for _, record in ipairs(installed(tx)) do
+        for _, entry in ipairs(record.enabled and (record.manifest.page or {}).menu or {}) do
+            if ACCESS_LEVELS[entry.access] <= ACCESS_LEVELS[tx.user.access] then
+                list[#list + 1] = { plugin = record.name, label = entry.label,
+                    path = ("/x/%s%s"):format(record.name, entry.path) }
+            end
+        end
+    end
+    return list
 end
 
 local SET = { "set", "string", many = true, meta = "NAME=VALUE", help = "give a setting this value" }
@@ -453,5 +474,13 @@ return {
         options = { { "only", "string", meta = "FILE", help = "also return the text of this file" } },
         errors = { NOTFOUND = "The plugin is not installed, or has no such file." },
         run = read,
+    },
+    command {
+        name = "plugin-menu", group = "policy", kind = "transaction", access = "client", read = "local",
+        since = "0.3.0", response = "PluginMenuEntry[]",
+        summary = "List the links that plugins add to the box office",
+        example = "plugin-menu",
+        description = "Lists the menu entries of the enabled plugins whose routes the caller may open.",
+        run = menu,
     },
 }

@@ -27,7 +27,7 @@ local POLICY_VERSION = layout("version already author before index restored sha2
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
     .. " sha256 index", "index")
 local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
-    .. " jobs revisions files index", "revisions")
+    .. " jobs revisions files index data_bytes", "revisions")
 local LOG = layout "index term time user what kind request effects"
 
 --- The layouts of each command. The first one that matches applies, and the first of all applies to an empty list.
@@ -64,7 +64,7 @@ local LAYOUTS = {
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },
     questions = { layout("name type per label help required default choices min max", "per") },
     ["latest-payment"] = { layout "order payment provider status" },
-    ["shop-features"] = { layout "plugin payment sends_mail resend_route waiting_route" },
+    ["shop-features"] = { layout "plugin payment sends_mail resend_route waiting_route slots" },
     ["guest-forms"] = { layout "route title text button done contact values fields" },
     jobs = { layout("queue state waiting failing dead due_at bytes error", "waiting"),
         layout("id queue name state due_at failed_at failures attempts error key data index"),

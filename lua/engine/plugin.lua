@@ -3,6 +3,7 @@
 local bundle = require "engine.bundle"
 local did_you_mean = require "engine.did_you_mean"
 local methods = require "engine.plugin_methods"
+local page = require "engine.plugin_page"
 local policy = require "engine.policy"
 local routes = require "engine.plugin_routes"
 local settings = require "engine.plugin_settings"
@@ -155,10 +156,10 @@ local SECTIONS = {
     shop = shop.read,
     timers = routes.read_timers,
     routes = routes.read_routes,
-    page = unchanged,
+    page = unchanged, -- `load` validates it, because it refers to files.
 }
 
-local KEYS = { name = true, version = true, summary = true }
+local KEYS = { name = true, version = true, summary = true, price = true }
 for key in pairs(SECTIONS) do KEYS[key] = true end
 
 --- Validates the argument of `plugin{...}` and returns the plugin's definition. It has every section. `commands` holds
@@ -172,7 +173,8 @@ function M.define(spec)
             .. "and be neither 'policy' nor 'usher'", NAME_BYTES_MAX)
     end
     local out = { name = spec.name, version = one_line("version", spec.version or "0"),
-        summary = one_line("summary", spec.summary or "") }
+        summary = one_line("summary", spec.summary or ""),
+        price = spec.price ~= nil and check_type("price", spec.price, "function") or nil }
     for key, read in pairs(SECTIONS) do
         out[key] = read(spec[key] == nil and {} or check_type(key, spec[key], "table"))
     end
@@ -213,7 +215,11 @@ function M.load(options)
     if type(spec) ~= "table" or not rawequal(spec, declared) then
         fail("%splugin.lua must return plugin{...}", prefix)
     end
-    local ok, definition = pcall(M.define, spec)
+    local ok, definition = pcall(function()
+        local defined = M.define(spec)
+        page.complete(defined, options.files)
+        return defined
+    end)
     if not ok then fail("%splugin.lua: %s", prefix, tostring(definition)) end
     if options.name and definition.name ~= options.name then
         fail("%splugin.lua: the name is now '%s'", prefix, definition.name)
@@ -247,6 +253,7 @@ function M.manifest(definition)
             return { method = one.method, path = one.path, access = one.access }
         end),
         questions = #d.questions,
+        price = d.price and true,
         page = next(d.page) and d.page or nil,
     }
 end

@@ -154,6 +154,28 @@ local function prepare_rule(original, name, guard)
     return out
 end
 
+local PRICE_MAX = math.maxinteger // 1000000 -- The same as for a policy's price in src/policy/rules/rules.c.
+
+--- Returns a plugin's `price` with a private view of its arguments, and with a check of its result.
+local function prepare_price(f, guard)
+    return guard("price", function(tx, ask, place, price)
+        local result = f(tx, view_of(ask), copy_field(place), price)
+        local exact = type(result) == "number" and math.tointeger(result)
+        if not exact or exact < 0 or exact > PRICE_MAX then
+            error(("it must return a nonnegative integer in minor units, not %s"):format(tostring(result)), 0)
+        end
+        return exact
+    end)
+end
+
+--- Returns one function that applies the given `price` functions in order, or nil if there are none.
+local function chain_prices(prices)
+    return prices[1] and function(tx, ask, place, price)
+        for _, f in ipairs(prices) do price = f(tx, ask, place, price) end
+        return price
+    end
+end
+
 local function prepare_command(original, guard)
     local what = ("command %s"):format(original.name)
     local out = copy(original, function(f) return guard(what, f) end)
@@ -174,6 +196,8 @@ local function prepare(record, definition)
     end
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
     out.shop = copy(definition.shop or {}, function(f) return guard("shop", f) end)
+    out.shop.slots = copy((definition.page or {}).slots)
+    out.price = definition.price and prepare_price(definition.price, guard)
     return out
 end
 
@@ -207,7 +231,8 @@ function M.replace_broken(i, message)
     local record = records[i]
     record.files = nil
     local function fail() error("the plugin failed to load: " .. message, 0) end
-    local definition = { hooks = {}, rules = {}, commands = {}, questions = {} }
+    local definition = { hooks = {}, rules = {}, commands = {}, questions = {},
+        price = record.manifest.price and fail }
     for _, hook in ipairs(record.manifest.hooks) do definition.hooks[hook] = fail end
     for k, one in ipairs(record.manifest.rules) do
         definition.rules[k] = rule { name = one.name, on = one.on, check = fail }
@@ -216,16 +241,17 @@ function M.replace_broken(i, message)
     return record.name
 end
 
---- Activates the loaded plugins. Returns a list of functions for each hook, the list of rules, and the commands by
---- name.
----@return table<string, function[]> hooks, Rule[] rules, table<string, table> commands
+--- Activates the loaded plugins. Returns a list of functions for each hook, the list of rules, the commands by
+--- name, and the function that adjusts a price.
+---@return table<string, function[]> hooks, Rule[] rules, table<string, table> commands, function|nil price
 function M.finish()
-    local hooks, rules, commands, by_verb = {}, {}, {}, {}
+    local hooks, rules, commands, by_verb, prices = {}, {}, {}, {}, {}
     for _, one in ipairs(prepared) do
         for name, f in pairs(one.hooks) do
             hooks[name] = hooks[name] or {}
             table.insert(hooks[name], f)
         end
+        prices[#prices + 1] = one.price
         table.move(one.rules, 1, #one.rules, #rules + 1, rules)
         table.move(one.questions, 1, #one.questions, #M.questions + 1, M.questions)
         if next(one.shop) then table.insert(M.shop, { plugin = one.name, section = one.shop }) end
@@ -241,7 +267,7 @@ function M.finish()
         end
     end
     records, prepared, M.rules = {}, {}, rules[1] and by_verb or nil
-    return hooks, rules, commands
+    return hooks, rules, commands, chain_prices(prices)
 end
 
 --- Returns a ruleset's rules for a verb, followed by those of the plugins. Call it only if `rules` is set.

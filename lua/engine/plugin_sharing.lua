@@ -74,7 +74,7 @@ end
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.
 function M.check(definition, source, native)
     local d, lines, found = definition, {}, nil
-    local inside = reachable_variables(native.describe, { d.hooks, d.rules, d.commands })
+    local inside = reachable_variables(native.describe, { d.hooks, d.rules, d.commands, d.price })
     local outside = reachable_variables(native.describe, { d.jobs, d.timers, d.routes, d.node_commands })
     for line in (source .. "\n"):gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
     for id, variable in next, inside do

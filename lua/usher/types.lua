@@ -850,7 +850,9 @@ function Tx:seats_view(event, full, own) end
 ---@field timers? table Functions that the leader runs periodically.
 ---@field routes? table[] The HTTP routes below `/x/NAME/`.
 ---@field questions? table[] Questions for buyers, which follow those of the policy.
----@field page? table Additions to the shop and the staff page.
+---@field price? fun(tx: Tx, ask: Ask, place: Place, price: integer): integer Adjusts the price of one ticket, after the
+--- policy has computed it.
+---@field page? PluginPage Additions to the shop and the box office.
 ---@field shop? table What the plugin offers to buyers, such as a payment method. See [The shop](../guides/shop.md).
 
 --- The permissions that a plugin asks for. `plugin install` shows them to the operator.

@@ -92,6 +92,10 @@
 #define PLUGIN_COMMANDS_MAX     32
 #define PLUGIN_NAME_BYTES_MAX   32
 #define PLUGIN_LOADED_BYTES_MAX (16u * 1024 * 1024)
+/* The size of a plugin's own keys and values, so that a loop cannot exhaust the nodes' memory. Each
+ * entry also counts PLUGIN_ENTRY_BYTES. This allows a million entries of 200 bytes. */
+#define PLUGIN_DATA_BYTES_MAX   (256 * 1024 * 1024)
+#define PLUGIN_ENTRY_BYTES      64
 /* The leader records rejected requests for rehearsals. These limit each of its two files, and the
  * data waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)

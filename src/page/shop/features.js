@@ -1,9 +1,9 @@
-/* What the venue's plugins offer in the shop: payment methods and mail. */
+/* What the venue's plugins offer in the shop: payment methods, mail and content for slots. */
 import { request } from "../shared/api.js";
 
 /** An element of the response of `shop-features`.
  * @typedef {{ plugin: string, payment?: { label: import("../shared/text.js").Label, at_door?: boolean }, sends_mail?: boolean,
- *   resend_route?: string, waiting_route?: string }} Feature */
+ *   resend_route?: string, waiting_route?: string, slots?: Record<string, string> }} Feature */
 
 /** @type {Feature[]} */
 let features = [];
@@ -15,6 +15,9 @@ export async function loadFeatures() {
 
 /** Returns the online payment methods. */
 export const paymentMethods = () => features.flatMap(({ plugin, payment }) => payment ? [{ plugin, ...payment }] : []);
+
+/** Returns the modules that fill a slot, in the order of the plugins' names. @param {string} name */
+export const slotModules = (name) => features.flatMap(({ plugin, slots }) => slots?.[name] ? [{ plugin, file: slots[name] }] : []);
 
 /** Returns whether buyers get their tickets by email. */
 export const sendsMail = () => features.some((one) => one.sends_mail);

@@ -11,6 +11,7 @@ import { frame } from "./frame.js";
 import { showList } from "./list.js";
 import { showOrder, showReturn } from "./order/order.js";
 import { showOneTicket } from "./order/ticket.js";
+import { slot } from "./slots.js";
 import { setZone } from "./what.js";
 
 /** The response of /shop/settings.
@@ -25,7 +26,10 @@ async function show(main, settings) {
     else if (section === "orders" && id) await showOrder(main, settings, id);
     else if (section === "t" && id) await showOneTicket(main, id);
     else if (payment && provider) await showReturn(main, settings, { payment, provider });
-    else await showList(main, settings);
+    else {
+        await showList(main, settings);
+        main.lastElementChild?.append(...slot("list"));
+    }
 }
 
 /** Replaces the page's content with an error message. @param {HTMLElement} main @param {unknown} error */

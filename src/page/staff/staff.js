@@ -3,6 +3,7 @@ import { onConnectionChange, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
 import { loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
+import { runCommand } from "./data/ask.js";
 import { setZone } from "./data/words.js";
 import { currentUser, logOut, loginForm } from "./login.js";
 import { navigate } from "./parts/go.js";
@@ -27,28 +28,40 @@ const ROUTES = [
     [/^\/staff\/door(?:\/([^/]+))?$/, () => import("./views/door.js")],
     [/^\/staff\/new$/, () => import("./views/new_event.js")],
     [/^\/staff\/rules$/, () => import("./views/rules.js")],
+    [/^\/staff\/plugins$/, () => import("./views/plugins.js")],
     [/^\/staff\/cluster$/, () => import("./views/cluster.js")],
 ];
 
 /** The navigation links: path, label, and whether only admins see the link. @type {[string, string, boolean][]} */
 const NAV_LINKS = [["/staff", "Events", false], ["/staff/orders", "Orders", false], ["/staff/door", "Door", false],
-    ["/staff/new", "New event", false], ["/staff/rules", "Rules", true], ["/staff/cluster", "Cluster", false]];
+    ["/staff/new", "New event", false], ["/staff/rules", "Rules", true], ["/staff/plugins", "Plugins", true],
+    ["/staff/cluster", "Cluster", false]];
 
 const main = h("main", { id: "main", tabindex: -1 });
 /** @type {View|null} */
 let current = null;
 let generation = 0;
 
+/** Appends the links of plugins to the navigation. The box office works without them, for example on an older node.
+ * @param {HTMLElement} nav */
+async function addPluginLinks(nav) {
+    /** @type {{ label: string, path: string }[]} */
+    const entries = await runCommand("usher:plugin-menu", {}, { retry: false }).catch(() => []);
+    nav.append(...entries.map(({ label, path }) => h("a", { href: publicPath(path) }, label)));
+}
+
 /** Returns the top bar, with the navigation links, the logout button and the connection warning.
  * @param {User} user @param {string} venue */
 function topBar(user, venue) {
     const links = NAV_LINKS.filter(([, , admin]) => !admin || user.access === "admin")
         .map(([href, name]) => h("a", { href: publicPath(href) }, name));
+    const nav = h("nav", { "aria-label": "Box office" }, links);
+    void addPluginLinks(nav);
     const logOutButton = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
     const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, "Connection lost. Reconnecting…");
     onConnectionChange((unreachable) => { connectionWarning.hidden = !unreachable; });
     return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, "Skip to content"),
-        h("span", { class: "theatre" }, venue), h("nav", { "aria-label": "Box office" }, links), logOutButton, connectionWarning);
+        h("span", { class: "theatre" }, venue), nav, logOutButton, connectionWarning);
 }
 
 function highlightNavLink() {

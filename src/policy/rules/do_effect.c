@@ -3,6 +3,7 @@
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
+#include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
 #include "policy/vm/vm_values.h"
@@ -192,6 +193,9 @@ void do_effect(lua_State *L, const struct effect *f)
     if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {
         reject_if_being_paid(L, f, f->id);
         reject_if_being_paid(L, f, f->id2);
+    }
+    if (f->kind == EFFECT_KV_SET) {
+        plugin_quota_charge(L, f->id, f->text.len);
     }
     if (tickets_affected_by(s, f)) {
         tickets_apply_effect(L, f, apply_effect);

@@ -211,7 +211,8 @@ static void raise_invalid_price(lua_State *L, const struct ruleset *set)
                where, text ? "the string '" : "", value, text ? "'" : "");
 }
 
-/* Calls the price function for place `i` and returns the price multiplied by the place's count. */
+/* Calls the price functions of the policy and the plugins for place `i`, and returns the price
+ * multiplied by the place's count. */
 static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
                            const struct places *all, uint32_t i)
 {
@@ -228,6 +229,16 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
         raise_invalid_price(L, set);
     }
     lua_pop(L, 1);
+    if (p->plugins.has_price) { /* engine/plugin_runner.lua validates the plugins' results. */
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.price);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_pushvalue(L, ask);
+        object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
+        lua_pushinteger(L, each);
+        rules_call(L, 4, 1);
+        each = lua_tointeger(L, -1);
+        lua_pop(L, 1);
+    }
     return each * all->place[i].count;
 }
 

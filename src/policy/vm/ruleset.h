@@ -85,6 +85,8 @@ struct loaded_plugins {
     int hooks[HOOKS];
     size_t hooks_count[HOOKS];
     struct rule_flags rules;
+    bool has_price;
+    int price;    /* If `has_price`, a registry reference to the function that adjusts a price. */
     int commands; /* Registry reference to {name = command table}, or LUA_NOREF. */
     char broken[PLUGIN_NAME_BYTES_MAX + 1]; /* The first plugin that failed to load, or "". */
     struct error load_error;                /* Why it failed. */

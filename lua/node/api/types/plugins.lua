@@ -55,9 +55,16 @@ object("PluginDetails", "An installed plugin with its permissions, settings and 
     { "secrets", "string[]", "The names of the secrets that it needs from each node's profile." },
     { "jobs", "string[]", "The names of its jobs." },
     { "revisions", "PluginRevision[]", "The stored revisions, newest first." },
+    { "data_bytes", "integer", "How much of its quota of 256 MiB its own keys and values use." },
     { "files", "string[]", "The paths of its files." },
     { "text?", "string", "The text of the file that `--only` names." },
     INDEX,
+})
+
+object("PluginMenuEntry", "A link that a plugin adds to the menu of the box office.", {
+    { "plugin", "string", "The plugin's name." },
+    { "label", "string", "The text of the link." },
+    { "path", "string", "The path of the plugin's route, starting with `/x/`." },
 })
 
 return true

@@ -7,6 +7,7 @@ import { createSeatMap } from "../../shared/seat_map.js";
 import { translate } from "../../shared/text.js";
 import { createCodeField, hasPendingCode } from "../codes.js";
 import { createForm, fetchForms } from "../forms.js";
+import { slot } from "../slots.js";
 import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
 import { seatsOf } from "../order/ticket.js";
@@ -338,7 +339,7 @@ export async function showEvent(main, settings, id) {
     const holds = orders.filter((order) => isHeld(order) && order.seats.some((place) => place.event === id));
     const beingPaid = await Promise.all(holds.map(isBeingPaid)); // The seats of these orders cannot change.
     const page = new EventPage(id, event, layout, seats.taken,
-        forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })));
+        [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })), ...slot("event", { event })]);
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() });
     fill(main, page.element);

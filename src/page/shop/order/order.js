@@ -7,6 +7,7 @@ import { translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
 import { sendsMail } from "../features.js";
 import { createFormCards, fetchForms } from "../forms.js";
+import { slot } from "../slots.js";
 import { rememberOrder, adoptGuestKey } from "./own_link.js";
 import { timeOf, titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
@@ -76,7 +77,8 @@ class OrderPage {
         else if (attempt) await this.#showPending(attempt);
         else if (isCheckout) {
             await showCheckout(this.main, this.settings, order, event,
-                { forms: await this.#forms(order), reload: this.#reload, booked: (ids) => this.#showBooked(ids), message });
+                { forms: [...await this.#forms(order), ...slot("checkout", { order, event })],
+                    reload: this.#reload, booked: (ids) => this.#showBooked(ids), message });
         } else this.#showEnded(order, event);
         if (this.#sawReturn || isReturned(latest)) showNote(translate("payment-returned"));
         else if (message && !isCheckout) showNote(message);
@@ -109,7 +111,7 @@ class OrderPage {
 
     /** @param {Order} order @param {import("../what.js").ShopEvent} event @param {Attempt|null} attempt */
     async #showTicket(order, event, attempt) {
-        const forms = await this.#forms(order);
+        const forms = [...await this.#forms(order), ...slot("ticket", { order, event })];
         await showTicket(this.main, this.settings, order, event, { forms, payment: () => attempt
             ? createPending(attempt, true, this.showOutcome) : order.mine && createBalanceForm(order, this.#reload) });
     }

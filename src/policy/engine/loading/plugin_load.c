@@ -271,7 +271,10 @@ static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
-    lua_call(L, 0, 3);
+    lua_call(L, 0, 4);
+    bool has_price = lua_isfunction(L, -1);
+    plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
+    plugins->has_price = has_price;
     for (int h = 0; h < HOOKS; h++) {
         if (lua_getfield(L, 1, hook_names[h]) == LUA_TTABLE) {
             size_t count = lua_rawlen(L, -1);
@@ -293,6 +296,9 @@ static void unload(struct policy *p)
         if (plugins->hooks_count[h] > 0) {
             luaL_unref(p->sb.L, LUA_REGISTRYINDEX, plugins->hooks[h]);
         }
+    }
+    if (plugins->has_price) {
+        luaL_unref(p->sb.L, LUA_REGISTRYINDEX, plugins->price);
     }
     luaL_unref(p->sb.L, LUA_REGISTRYINDEX, plugins->commands);
     *plugins = (struct loaded_plugins){ .commands = LUA_NOREF };

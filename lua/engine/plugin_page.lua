@@ -1,0 +1,100 @@
+--- Validates the `page` section of `plugin{...}`, and serves the plugin's files below page/
+--- (docs/guides/plugin-pages.md).
+local did_you_mean = require "engine.did_you_mean"
+local routes = require "engine.plugin_routes"
+
+local M = {}
+
+--- What a plugin adds to the box office and the shop. See [Add to the pages](../guides/plugin-pages.md).
+---@class PluginPage
+---@field menu? string[][] Up to 8 links for the box office's menu. Each is a label and the path of one of the plugin's
+--- `GET` routes, such as `{ "Sales", "/" }`.
+---@field slots? table<string, string> The JavaScript module below `page/` for each of the shop's slots: `list`,
+--- `event`, `checkout` or `ticket`.
+
+local KEYS = { menu = true, slots = true }
+local SLOTS = { list = true, event = true, checkout = true, ticket = true }
+local MENU_ENTRIES_MAX, LABEL_BYTES_MAX = 8, 60
+local FILE_REQUESTS_PER_MINUTE = 6000 -- Many buyers can share one address.
+
+local UTF8 = "; charset=utf-8"
+local CONTENT_TYPES = { css = "text/css" .. UTF8, html = "text/html" .. UTF8, js = "text/javascript" .. UTF8,
+    mjs = "text/javascript" .. UTF8, txt = "text/plain" .. UTF8, json = "application/json", pdf = "application/pdf",
+    gif = "image/gif", jpeg = "image/jpeg", jpg = "image/jpeg", png = "image/png", svg = "image/svg+xml",
+    webp = "image/webp", woff2 = "font/woff2" }
+
+local function fail(text, ...) error(text:format(...), 0) end
+
+--- Returns the route GET /page/*file, which serves the files below page/ to anyone.
+local function file_route(files)
+    local tags = {}
+    local function run(_, req)
+        local path = "page/" .. req.params.file
+        if not files[path] then return { status = 404 } end
+        local crypto = require "usher.crypto"
+        tags[path] = tags[path] or ('"%s"'):format(crypto.hex(crypto.sha256(files[path])):sub(1, 32))
+        -- Browsers check the tag before each use, so they see an upgrade at once.
+        local headers = { ["ETag"] = tags[path], ["Cache-Control"] = "no-cache",
+            ["Content-Type"] = CONTENT_TYPES[path:lower():match "%.(%w+)$"] or "application/octet-stream" }
+        if (req.headers["if-none-match"] or ""):find(tags[path], 1, true) then
+            return { status = 304, headers = headers }
+        end
+        return { body = files[path], headers = headers }
+    end
+    local route = { "GET", "/page/*file", access = "public", rate = FILE_REQUESTS_PER_MINUTE, run = run }
+    return routes.read_routes({ route })[1]
+end
+
+--- Returns the menu's entries, each with the access level of its route.
+local function read_menu(menu, compiled_routes)
+    if type(menu) ~= "table" or next(menu) and not menu[1] or #menu > MENU_ENTRIES_MAX then
+        fail("page.menu must be a list of at most %d entries", MENU_ENTRIES_MAX)
+    end
+    local out = json.list {}
+    for i, entry in ipairs(menu) do
+        local label, path = type(entry) == "table" and entry[1], type(entry) == "table" and entry[2]
+        if type(label) ~= "string" or not label:find "^%C+$" or #label > LABEL_BYTES_MAX or not utf8.len(label)
+            or type(path) ~= "string" or not path:find "^/[%w/._~%-]*$" or path:find "/%.%." then
+            fail('page.menu[%d] must be a label of at most %d bytes and a path, such as { "Sales", "/" }', i,
+                LABEL_BYTES_MAX)
+        end
+        local route = compiled_routes[routes.match(compiled_routes, "GET", path)]
+        if not route then fail("page.menu[%d]: the plugin has no route for GET %s", i, path) end
+        out[i] = { label = label, path = path, access = route.access }
+    end
+    return out
+end
+
+local function read_slots(slots, files)
+    if type(slots) ~= "table" then fail 'page.slots must be a table such as { event = "banner.js" }' end
+    for name, file in pairs(slots) do
+        if not SLOTS[name] then
+            fail("page.slots: unknown slot '%s'%s", tostring(name), did_you_mean.hint(name, SLOTS))
+        end
+        if type(file) ~= "string" or not file:find "%.m?js$" or not files["page/" .. file] then
+            fail("page.slots.%s must name a JavaScript file in the plugin's folder page/", name)
+        end
+    end
+    return slots
+end
+
+--- Adds the route for the files below page/ to a definition, and validates its `page` section against its routes and
+--- files. Raises an error if the section is invalid.
+---@param definition table
+---@param files table<string, string>
+function M.complete(definition, files)
+    for path in pairs(files) do
+        if path:find "^page/" then
+            table.insert(definition.routes, 1, file_route(files))
+            break
+        end
+    end
+    local page = definition.page
+    for key in pairs(page) do
+        if not KEYS[key] then fail("page: unknown key '%s'%s", tostring(key), did_you_mean.hint(key, KEYS)) end
+    end
+    definition.page = { menu = page.menu ~= nil and read_menu(page.menu, definition.routes) or nil,
+        slots = page.slots ~= nil and read_slots(page.slots, files) or nil }
+end
+
+return M

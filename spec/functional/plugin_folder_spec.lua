@@ -1,0 +1,53 @@
+-- Tests `usher plugin new` and `usher plugin test`, and that `plugin install` runs the specs first.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+
+describe("a plugin's folder", function()
+    local c
+    setup(function()
+        c = cluster.new { n = 1 }
+        process.wait_for("feature level 3", 20, function() return c:must(1, "status").feature_level >= 3 end)
+    end)
+    teardown(function() c:close() end)
+
+    local function run(want, ...)
+        local status, out, err = c:run("plugin", ...)
+        assert.equal(want, status, out .. err)
+        return out .. err
+    end
+
+    it("is created with specs that pass, and is installed only while they do", function()
+        local dir = c.dir .. "/thanks"
+        run(0, "new", dir)
+        assert.matches("2 successes", run(0, "test", dir))
+        cluster.write(dir .. "/more_spec.lua", 'it("fails", function() error "on purpose" end)')
+        assert.matches("on purpose", run(1, "test", dir))
+        assert.matches("DENIED", run(1, "install", dir, "--yes"))
+        assert.same({}, c:must(1, "plugins"))
+        run(0, "install", dir, "--yes", "--no-test")
+        assert.equal("thanks", c:must(1, "plugins")[1].name)
+    end)
+
+    it("is never overwritten, and is not created for a bad request", function()
+        run(2, "new", c.dir)
+        run(2, "new")
+        for _, name in ipairs { "Bad Name", "policy" } do
+            run(2, "new", c.dir .. "/" .. name)
+            assert.is_nil(io.open(c.dir .. "/" .. name))
+        end
+        assert.matches("NOTFOUND", run(1, "new", c.dir .. "/copy", "--from", "nothing"))
+        assert.is_nil(io.open(c.dir .. "/copy"))
+    end)
+
+    it("can be a shipped plugin, or a copy of one", function()
+        assert.matches("3 successes", run(0, "test", "sales-report"))
+        run(0, "new", c.dir .. "/mine", "--from", "sales-report")
+        assert.matches("3 successes", run(0, "install", c.dir .. "/mine", "--yes"))
+        -- The specs are part of neither bundle, so both are the same.
+        assert.is_true(c:must(1, "install-plugin", "sales-report", "--yes").already)
+    end)
+
+    it("may have no specs", function()
+        assert.matches("no specs", run(0, "test", "spec/data/plugins/crm"))
+    end)
+end)

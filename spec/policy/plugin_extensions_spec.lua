@@ -1,0 +1,122 @@
+-- The sections `page` and `price` of a plugin, and the quota on its keys.
+local test = require "usher.test"
+
+local PRICED = "return policy { price = function() return 1000 end }"
+
+local function new_house(policy) return test.house { rows = { "A stalls: ......" }, policy = policy } end
+
+local function source(body, name) return ('return plugin { name = "%s", %s }'):format(name or "p", body) end
+
+describe("a plugin's page", function()
+    local function files(page)
+        return { ["page/a/b.js"] = "export default () => {};", ["page/logo.png"] = "\137PNG\0",
+            ["plugin.lua"] = source([[routes = { { "GET", "/admin", access = "admin", run = function() end },
+                { "GET", "/desk/:id", run = function() end } }, page = ]] .. page) }
+    end
+
+    it("has its files served to anyone, and no other file", function()
+        local house = new_house()
+        house:install(files "{}")
+        local logo = house:request "GET /x/p/page/logo.png"
+        assert.same({ 200, "image/png", "\137PNG\0" }, { logo.status, logo.headers["content-type"], logo.body })
+        assert.equal(304,
+            house:request("GET /x/p/page/logo.png", { headers = { ["If-None-Match"] = logo.headers.etag } }).status)
+        for _, path in ipairs { "", "a", "plugin.lua", "../plugin.lua", "%2e%2e/plugin.lua" } do
+            assert.equal(404, house:request("GET /x/p/page/" .. path).status)
+        end
+    end)
+
+    it("lists the menu entries that a user may open, and the slots, while it is enabled", function()
+        local house = new_house()
+        house:install(files '{ menu = { { "A", "/admin" }, { "D", "/desk/1" } }, slots = { event = "a/b.js" } }')
+        assert.equal(2, #house:grants "plugin-menu")
+        assert.same({ { plugin = "p", label = "D", path = "/x/p/desk/1" } },
+            house:as { access = "operator" }:grants "plugin-menu")
+        assert.same({ { plugin = "p", slots = { event = "a/b.js" } } }, house:grants "shop-features")
+        house:grants "change-plugin p disable"
+        assert.same({ {}, {} }, { house:grants "plugin-menu", house:grants "shop-features" })
+    end)
+
+    it("is rejected if it names what does not exist", function()
+        for page, message in pairs {
+            ["{ slot = {} }"] = "did you mean 'slots'",
+            ['{ slots = { evnt = "a/b.js" } }'] = "unknown slot",
+            ['{ slots = { event = "c.js" } }'] = "page.slots.event",
+            ['{ menu = { { "A", "/none" } } }'] = "no route for GET /none",
+            ['{ menu = { { "A", "https://a.example" } } }'] = "page.menu[1]",
+            ['{ menu = { "A", "/admin" } }'] = "page.menu[1]",
+        } do
+            local bundle = files(page)
+            bundle["page/logo.png"] = nil
+            local _, rejection = new_house():run { "install-plugin", test.json.encode(bundle), "--yes" }
+            assert.equal("BADARG", rejection.code)
+            assert.matches(message, rejection.message, 1, true)
+        end
+    end)
+end)
+
+describe("a plugin's price function", function()
+    it("follows the policy and the plugins before it", function()
+        local house = new_house(PRICED)
+        house:install(source("price = function(_, _, _, price) return price * 2 end", "b"))
+        local response = house:install(source("price = function(_, _, _, price) return price + 1 end", "a"))
+        assert.same({ "change the prices of tickets" }, response.permissions)
+        house:grants("book 1 ann A1 A2", { price = 4004 })
+        house:grants "change-plugin b disable"
+        house:grants("best 1 bob 1", { price = 1001 })
+    end)
+
+    it("rejects the request and is named if it returns no price", function()
+        for _, result in ipairs { "nil", "-1", "1.5", '"5"', "math.maxinteger" } do
+            local house = new_house(PRICED)
+            house:install(source(("price = function() return %s end"):format(result), "odd"))
+            house:refuses("book 1 ann A1", { code = "INTERNAL", message = "odd" })
+        end
+    end)
+end)
+
+describe("the quota on a plugin's keys", function()
+    local QUOTA = 256 << 20
+    -- The policy's command `fill` pretends that the plugin has already stored that many bytes.
+    local FILL = [[return policy { commands = { command { name = "fill", summary = "s", args = { { "n", "int" } },
+        run = function(tx, req) tx:set("\1plugin-usage/p", req.n) return {} end } } }]]
+    local STORE = [[commands = { command { name = "put", summary = "s",
+            args = { { "key", "string" }, { "value", "string", optional = true } },
+            run = function(tx, req) tx:set(req.key, req.value) return {} end } },
+        routes = { { "POST", "/", access = "public", run = function(ctx)
+            for i = 1, 1000 do ctx:set("k" .. i, i) end end } }]]
+
+    local house
+    before_each(function()
+        house = new_house(FILL)
+        house:install(source(STORE))
+    end)
+    local function used() return house:grants("plugins p").data_bytes end
+
+    it("counts what is added, replaced, deleted and purged", function()
+        house:grants "put a 12345"
+        local one = used()
+        assert.is_true(one > 5)
+        house:grants "put a 12"
+        house:grants "put b 12345 --dry-run"
+        assert.equal(one - 3, used())
+        house:grants "put a"
+        assert.equal(0, used())
+        assert.equal(204, house:request("POST /x/p/").status)
+        house:grants "change-plugin p remove --purge"
+        house:install(source(STORE))
+        assert.equal(0, used())
+    end)
+
+    it("stops ctx:set and tx:set, but not deletions, other plugins or sales", function()
+        house:grants("fill " .. QUOTA - 1000)
+        assert.matches("at most 256 MiB", house:request("POST /x/p/").error)
+        assert.is_true(used() <= QUOTA)
+        house:refuses("put key " .. ("x"):rep(200), { code = "LIMIT" })
+        house:grants "put k1"
+        house:grants "put k1 x"
+        house:install(source("", "other"))
+        house:grants "plugin-set other key 1"
+        house:grants "book 1 ann A1"
+    end)
+end)

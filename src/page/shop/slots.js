@@ -1,0 +1,28 @@
+/* The named places in the shop that plugins fill with their own scripts (docs/guides/plugin-pages.md). */
+import { request } from "../shared/api.js";
+import { h } from "../shared/dom.js";
+import { publicPath } from "../shared/paths.js";
+import { language } from "../shared/text.js";
+import { slotModules } from "./features.js";
+
+/** Runs one plugin's module for a slot. If it fails, its element is removed, so a faulty plugin cannot break the page.
+ * @param {HTMLElement} element @param {string} plugin @param {string} file @param {object} data */
+async function fillPart(element, plugin, file, data) {
+    try {
+        const { default: render } = await import(publicPath(`/x/${plugin}/page/${file}`));
+        await render({ ...structuredClone(data), element, h, request, language: language() });
+    } catch (error) {
+        element.remove();
+        console.warn(`The plugin ${plugin} failed in ${file}:`, error);
+    }
+}
+
+/** Returns one element for each plugin that fills a slot. The plugins fill them in the background.
+ * @param {"list"|"event"|"checkout"|"ticket"} name @param {object} [data] What their modules receive, such as the event. */
+export function slot(name, data = {}) {
+    return slotModules(name).map(({ plugin, file }) => {
+        const element = h("div", { class: "stack no-print", "data-slot": name, "data-plugin": plugin });
+        void fillPart(element, plugin, file, data);
+        return element;
+    });
+}

@@ -1,0 +1,59 @@
+/* Counts the size of each plugin's data in the key PLUGIN_USAGE_PREFIX NAME. The count changes in
+ * the same transaction as the data, so it is undone, replicated and restored with it. */
+#include "policy/rules/plugin_quota.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "policy/plugins/plugin_store.h"
+#include "policy/rules/rules.h"
+#include "policy/vm/vm_values.h"
+
+/* Returns the name of the plugin that owns a key, or an empty span. */
+static struct span owner_of(struct span key)
+{
+    size_t n = strlen(PLUGIN_DATA_PREFIX);
+    if (key.len <= n || memcmp(key.data, PLUGIN_DATA_PREFIX, n) != 0) {
+        return SPAN_EMPTY;
+    }
+    const char *name = key.data + n, *slash = memchr(name, '/', key.len - n);
+    return slash != NULL ? span_make(name, (size_t)(slash - name)) : SPAN_EMPTY;
+}
+
+/* Returns how much an entry counts toward the quota. A deleted one has no value. */
+static int64_t entry_bytes(struct span key, size_t value_bytes)
+{
+    return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;
+}
+
+void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
+{
+    struct span name = owner_of(key), stored;
+    if (name.len == 0) {
+        return;
+    }
+    size_t old_bytes = store_kv(vm_store(L), key, &stored) ? stored.len : 0;
+    int64_t growth = entry_bytes(key, value_bytes) - entry_bytes(key, old_bytes), used = 0;
+    if (growth == 0) {
+        return;
+    }
+    char usage_key[KV_KEY_BYTES_MAX], text[24];
+    (void)snprintf(usage_key, sizeof usage_key, PLUGIN_USAGE_PREFIX "%.*s", SPAN_ARG(name));
+    struct effect f = { .kind = EFFECT_KV_SET, .id = span_of(usage_key) };
+    if (store_kv(vm_store(L), f.id, &stored)) {
+        (void)text_int64(stored, &used);
+    }
+    if (growth > 0 && used > PLUGIN_DATA_BYTES_MAX - growth) {
+        (void)vm_rejectf(
+            L, ERR_LIMIT,
+            "the plugin %.*s may store at most %d MiB; it must delete keys before it adds more",
+            SPAN_ARG(name), PLUGIN_DATA_BYTES_MAX >> 20);
+    }
+    if (used > -growth) {
+        (void)snprintf(text, sizeof text, "%lld", (long long)(used + growth));
+        f.text = span_of(text);
+    }
+    do_effect(L, &f);
+}

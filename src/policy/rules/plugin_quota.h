@@ -1,0 +1,14 @@
+/* The quota on a plugin's own keys. */
+#ifndef USHER_POLICY_PLUGIN_QUOTA_H
+#define USHER_POLICY_PLUGIN_QUOTA_H
+
+#include <lua.h>
+
+#include "base/buf.h"
+
+/* Updates the size of a plugin's data before `key` gets a value of `value_bytes`, where 0 deletes
+ * it. Does nothing for a key that belongs to no plugin. Rejects the transaction with LIMIT if the
+ * data would grow beyond PLUGIN_DATA_BYTES_MAX. MAY_RAISE */
+void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes);
+
+#endif
