@@ -18,12 +18,14 @@ local function reject(code, message, hint) deny { code = code, message = message
 
 -- ---- Stored plugins -------------------------------------------------------------------
 
+--- Returns the records of all installed plugins.
 local function installed(tx)
     local list = {}
     for i, key in ipairs(tx:keys(RECORD)) do list[i] = tx:get(key) end
     return list
 end
 
+--- Returns the record of an installed plugin, or rejects the request.
 local function record_of(tx, name)
     local record = plugin.is_name(name) and tx:get(RECORD .. name)
     if not record then
@@ -33,6 +35,7 @@ local function record_of(tx, name)
     return record
 end
 
+--- Stores a plugin's record, or deletes it if `record` is nil, and marks the plugin as changed.
 local function save(tx, name, record)
     tx:set(RECORD .. name, record)
     tx:plugin_changed(name)
@@ -47,11 +50,13 @@ local function revisions_of(tx, name)
     return list
 end
 
+--- Deletes a stored revision of a plugin, with its files.
 local function drop_revision(tx, name, revision)
     tx:set(revision_key(name, revision), nil)
     for _, key in ipairs(tx:keys(("%s%s/%d/"):format(FILES, name, revision))) do tx:set(key, nil) end
 end
 
+--- Stores a revision's base64-encoded bundle, split into values of PART_BYTES.
 local function put_files(tx, name, revision, base64)
     for part = 0, (#base64 - 1) // PART_BYTES do
         tx:set(("%s%s/%d/%03d"):format(FILES, name, revision, part),
@@ -101,6 +106,7 @@ end
 
 -- ---- Changing a record ------------------------------------------------------------------
 
+--- Returns the response to a change of a plugin: its identity and state, added to the fields in `extra`.
 local function change_response(record, extra)
     extra = extra or {}
     extra.name, extra.version, extra.revision = record.name, record.manifest.version, record.revision
@@ -108,6 +114,7 @@ local function change_response(record, extra)
     return extra
 end
 
+--- Rejects the request if --expect is not the plugin's active revision. 0 means not installed.
 local function check_expected(req, name, record)
     local active = record and record.revision or 0
     if req.expect and req.expect ~= active then
@@ -117,6 +124,7 @@ local function check_expected(req, name, record)
     end
 end
 
+--- Rejects a plugin that defines a command with the same name as another installed plugin's.
 local function check_command_names(tx, manifest)
     local own = {}
     for _, one in ipairs(manifest.commands) do own[one.name] = true end
@@ -159,6 +167,7 @@ local function activate(tx, req, old, revision, values)
     return record
 end
 
+--- Applies the request's setting changes to a plugin's record, and saves it if anything has changed.
 local function change_settings(tx, req, record)
     local before = json.encode(record.values)
     record.values, record.settings = apply_settings(req, record.manifest, record.values)
@@ -169,6 +178,7 @@ end
 
 -- ---- Installing ---------------------------------------------------------------------------
 
+--- Returns true if `path` is a safe relative file name for a plugin bundle.
 local function is_path(path)
     return type(path) == "string" and #path <= 200 and path:find "^[%w_%-][%w_%-./]*$" and not path:find "/[./]"
         and not path:find "/$"
@@ -203,6 +213,7 @@ local function files_of(tx, source)
     return files
 end
 
+--- Stores and activates a new revision of a plugin, deleting an old one if there are too many. Returns the new record.
 local function add_revision(tx, req, old, manifest, base64, sha256)
     local name, stored = manifest.name, revisions_of(tx, manifest.name)
     local revision = { revision = (stored[1] and stored[#stored].revision or 0) + 1, previous = old and old.revision,
@@ -217,6 +228,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     return record
 end
 
+--- Implements `install-plugin`, which checks a bundle and installs or upgrades the plugin. That needs --yes.
 local function install(tx, req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)
@@ -250,6 +262,7 @@ end
 
 local changes = { set = change_settings }
 
+--- Enables or disables a plugin.
 local function switch(tx, record, enabled)
     if record.enabled == enabled then return change_response(record, { already = true }) end
     record.enabled = enabled
@@ -261,6 +274,7 @@ function changes.enable(tx, _, record) return switch(tx, record, true) end
 
 function changes.disable(tx, _, record) return switch(tx, record, false) end
 
+--- Activates a stored revision of a plugin, by default the one that preceded the active revision.
 function changes.rollback(tx, req, record)
     local name = record.name
     local to = req.revision or tx:get(revision_key(name, record.revision)).previous
@@ -298,6 +312,7 @@ end
 
 local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1] ~= nil end
 
+--- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
     local name = req.name
     local leftover = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
@@ -314,6 +329,7 @@ end
 local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback = true }, unset = { set = true },
     purge = { remove = true } }
 
+--- Implements `change-plugin`: checks that the options fit the verb, and applies it to the plugin.
 local function change(tx, req)
     for key, verbs in pairs(VERBS_OF) do
         local value = req[key]
@@ -335,6 +351,7 @@ local function change_again(tx, req)
     return { name = req.name, removed = true, data_left = has_data(tx, req.name) }
 end
 
+--- Returns the response to a retried `install-plugin`, without installing anything.
 local function install_again(tx, req)
     local _, sha256 = tx:plugin_bundle(files_of(tx, req.source))
     for _, record in ipairs(installed(tx)) do
@@ -345,12 +362,14 @@ end
 
 -- ---- Reading ----------------------------------------------------------------------------------
 
+--- Returns a plugin's row in the list of plugins.
 local function list_entry(record)
     return { name = record.name, version = record.manifest.version, summary = record.manifest.summary,
         enabled = record.enabled, revision = record.revision, author = record.author, time = record.time,
         sha256 = record.sha256 }
 end
 
+--- Returns a plugin's full description, with its permissions, settings, revisions and file names.
 local function details(tx, record)
     local out, manifest = list_entry(record), record.manifest
     out.permissions, out.secrets, out.jobs = permissions_of(manifest), manifest.secrets, manifest.jobs
@@ -365,6 +384,7 @@ local function details(tx, record)
     return out
 end
 
+--- Implements `plugins`, which lists the plugins or describes one. With --only, it includes the text of that file.
 local function read(tx, req)
     if not req.name then
         local list = json.list {}
