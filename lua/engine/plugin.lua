@@ -61,6 +61,7 @@ function M.is_name(name)
         and not RESERVED_NAMES[name]
 end
 
+--- Returns `text` if it is one short line of UTF-8, and raises an error about `what` otherwise.
 local function one_line(what, text)
     if #check_type(what, text, "string") > TEXT_BYTES_MAX or text:find "%c" or not utf8.len(text) then
         fail("%s must be one line of at most %d bytes", what, TEXT_BYTES_MAX)
@@ -70,6 +71,7 @@ end
 
 local NEEDS = { commands = true, tx = true, http = true, mail = true }
 
+--- Validates a plugin's `needs`, which declares its permissions, and returns it with defaults filled in.
 local function read_needs(needs)
     check_keys("needs: ", needs, NEEDS)
     local out = { commands = name_list("needs.commands", needs.commands, "^%a[%w_:%-]*$"),
@@ -85,6 +87,7 @@ local function read_needs(needs)
     return out
 end
 
+--- Checks that a plugin's `hooks` maps known hook names to functions, and returns it.
 local function read_hooks(hooks)
     for name, hook in pairs(hooks) do
         if not policy.HOOKS[name] then
@@ -95,6 +98,7 @@ local function read_hooks(hooks)
     return hooks
 end
 
+--- Validates a plugin's `rules`, and returns them in normalized form, each with a name.
 local function read_rules(list)
     if rawget(list, "check") or rawget(list, "seat") then fail "rules is a rule, not a list of rules" end
     local out = {}
@@ -124,6 +128,7 @@ local function read_commands(list, out)
     return out
 end
 
+--- Checks that a plugin's `jobs` maps valid names to functions, and returns it.
 local function read_jobs(jobs)
     for name, handler in pairs(jobs) do
         if type(name) ~= "string" or #name > 64 or not name:find "^[%w_.%-]+$" then
@@ -134,6 +139,7 @@ local function read_jobs(jobs)
     return jobs
 end
 
+--- Returns a plugin's validated `questions`, or raises an error.
 local function read_questions(list)
     local out, problem = require("engine.questions").read(list)
     return out or fail("%s", problem)

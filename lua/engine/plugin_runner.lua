@@ -56,6 +56,7 @@ end
 
 local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "print", "show", "append" }
 
+--- Runs a plugin's files with the policy VM's globals, and returns its validated definition.
 local function load_definition(name, files)
     local globals = { rule = rule, deny = deny }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
@@ -176,6 +177,7 @@ local function chain_prices(prices)
     end
 end
 
+--- Returns a copy of a plugin's command definition in which each function is wrapped by `guard`.
 local function prepare_command(original, guard)
     local what = ("command %s"):format(original.name)
     local out = copy(original, function(f) return guard(what, f) end)

@@ -33,6 +33,7 @@ local function reachable_variables(describe, roots)
     return variables
 end
 
+--- Returns true if `line` is within one of the { first, last } line ranges in `users`.
 local function is_inside(users, line)
     for _, range in ipairs(users) do
         if line >= range[1] and line <= range[2] then return true end
@@ -60,6 +61,7 @@ local function changes_field(line, name)
         or code:find("table%.remove%(%s*" .. name .. "[,.)]")
 end
 
+--- Returns the number of a line within the ranges in `users` that assigns to the variable `name` or its fields, or nil.
 local function changing_line(compile, lines, name, users)
     local line = assigning_line(compile, lines, name)
     if line and is_inside(users, line) then return line end
