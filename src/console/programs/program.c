@@ -35,6 +35,7 @@ static const struct option_def *find_option(const struct option_def *defs, const
     return NULL;
 }
 
+/* Stores an option's value in its variable, or appends it to the list of -c commands. */
 static void put_value(struct program_options *o, const struct option_def *def, const char *value)
 {
     if (def->value != NULL) {

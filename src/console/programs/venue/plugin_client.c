@@ -44,6 +44,7 @@ void plugin_usage(FILE *out)
         out);
 }
 
+/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
@@ -264,6 +265,8 @@ static int require_passing_specs(const char *folder, struct error *e)
     return ERR_DENIED;
 }
 
+/* Asks the user on the terminal whether to install the plugin. Returns ERR_DENIED if they decline
+ * or there is no terminal. */
 static int confirm_installation(struct error *e)
 {
     char answer[16] = "";
@@ -321,6 +324,8 @@ static int send_installation(struct client *c, struct span source, int argc, cha
     return rc;
 }
 
+/* Implements `usher plugin install`, and returns the exit status. argv[0] is a folder or the name
+ * of a built-in plugin. */
 static int install_program(struct client *c, const char *format, int argc, char **argv)
 {
     struct buf source = BUF_INIT, json = BUF_INIT;

@@ -38,6 +38,7 @@ extern char **environ;
 
 #define PROGRAM_PATH "/proc/self/exe"
 
+/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
@@ -123,6 +124,7 @@ static int compile_bundle(struct span bundle, struct error *e)
     return rc;
 }
 
+/* Reads a policy's files into `bundle`, and checks that they load. */
 static int read_compiled(const char *path, struct buf *bundle, struct error *e)
 {
     int rc = policy_files_read(path, bundle, e);
@@ -135,12 +137,14 @@ static int read_compiled(const char *path, struct buf *bundle, struct error *e)
     return rc;
 }
 
+/* Prints a warning about a line of the policy as FILE:LINE: TEXT. */
 static void print_hint(void *arg, struct span file, size_t line, const char *text)
 {
     (void)arg;
     (void)printf("%.*s:%zu: %s\n", SPAN_ARG(file), line, text);
 }
 
+/* Prints the size of a valid policy, and warnings about suspicious durations in it. */
 static void print_checked(const char *path, const struct buf *bundle)
 {
     struct reader r;
@@ -376,6 +380,8 @@ static void name_verb_in_error(struct error *e, const char *verb)
 
 #define REHEARSED_REQUESTS "1000"
 
+/* Asks whether to deploy a policy that would reject earlier successful requests. Returns true for
+ * yes. */
 static bool confirm_rejections(void)
 {
     char answer[16] = "";
@@ -417,6 +423,7 @@ struct policy_session {
     struct render *render;
 };
 
+/* Creates the output renderer and connects to the cluster. */
 static int session_open(struct policy_session *s, const struct console_options *o, struct error *e)
 {
     const struct client_options co = { .addresses = o->addresses,
@@ -496,6 +503,8 @@ static int send_change(struct policy_session *s, struct span *words, size_t coun
     return rc != 0 ? rc : call_and_print(s, words, count, e);
 }
 
+/* Implements `usher policy deploy`: checks, tests and rehearses the policy, and then deploys it.
+ * Returns the exit status. */
 static int deploy_program(const struct console_options *o, const char *path, int argc, char **argv)
 {
     struct policy_session s = { NULL, NULL };
@@ -534,6 +543,7 @@ static int deploy_program(const struct console_options *o, const char *path, int
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
+/* Implements `usher policy rollback`, and returns the exit status. */
 static int rollback_program(const struct console_options *o, int argc, char **argv)
 {
     struct policy_session s = { NULL, NULL };
@@ -647,6 +657,8 @@ static size_t split_words(char *line, char **words, size_t max_words)
     return n;
 }
 
+/* Returns true if a console line is a `policy` or `plugin` command that the client must run,
+ * because it reads local files. */
 static bool is_policy_line(size_t n, char **words)
 {
     static const char *const verbs[] = { "deploy", "test", "check", "diff", "rehearse", NULL };
