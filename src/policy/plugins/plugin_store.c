@@ -29,6 +29,7 @@ bool plugin_record(const struct store *s, struct span name, struct span *json)
     return (size_t)len < sizeof key && store_kv(s, span_make(key, (size_t)len), json);
 }
 
+/* Copies the first entry that a key scan visits to `arg`, and stops the scan. */
 static bool save_first(void *arg, const struct kv *kv)
 {
     *(struct kv *)arg = *kv;

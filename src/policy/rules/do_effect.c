@@ -9,6 +9,7 @@
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 
+/* Remembers that seats were released at an event, so that its waiting list is served. */
 static void record_event(struct policy *p, uint32_t event)
 {
     struct freed_events *f = &p->freed;
@@ -22,6 +23,7 @@ static void record_event(struct policy *p, uint32_t event)
     }
 }
 
+/* Remembers that seats were released at the events of these places. */
 static void record_places(struct policy *p, const struct place *places, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -125,6 +127,8 @@ static int copy_guest_contact(struct store *s, const struct effect *f, struct er
     return rc;
 }
 
+/* Applies an effect to the store. If that fails, undoes its partial changes and raises a
+ * rejection. */
 static void apply_effect(lua_State *L, const struct effect *f)
 {
     struct policy *p = vm_of(L);

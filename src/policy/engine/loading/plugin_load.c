@@ -220,11 +220,13 @@ struct plugins_loading {
     struct error error;  /* Why it failed to load. */
 };
 
+/* Returns the state of the loading of plugins that is in progress. */
 static struct plugins_loading *loading_of(lua_State *L)
 {
     return engine_of(vm_of(L))->plugins_loading;
 }
 
+/* Passes the installed plugins to the Lua plugin runner, and records how many there are to load. */
 static int begin_loading(lua_State *L)
 {
     plugins_push_function(L, "begin");
@@ -234,6 +236,7 @@ static int begin_loading(lua_State *L)
     return 0;
 }
 
+/* Loads the current plugin. Raises an error if too little memory would be left for requests. */
 static int load_current(lua_State *L)
 {
     const struct sandbox *sb = sandbox_of(L);
@@ -252,6 +255,8 @@ static int load_current(lua_State *L)
     return 0;
 }
 
+/* Replaces the plugin that failed to load with a placeholder, and remembers the first such
+ * failure. */
 static int replace_current(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
