@@ -92,20 +92,23 @@ describe("a faulty plugin", function()
     end)
 
     it("gets one share of the node's time, however many of its tasks loop", function()
-        local function instructions()
-            local sum = 0
-            for _, task in ipairs(c:must(1, "ps")) do sum = sum + task.instructions end
-            return sum
-        end
+        -- The script measures its own run, so that the time for starting the client does not count.
         local script, steps = c.dir .. "/count.lua", 2000000
-        require("spec.support.files").write(script, ("for _ = 1, %d do end"):format(steps))
+        require("spec.support.files").write(script, ([[
+            local function instructions()
+                local sum = 0
+                for _, task in ipairs(usher.ps()) do sum = sum + task.instructions end
+                return sum
+            end
+            local before = instructions()
+            for _ = 1, %d do end
+            print(instructions() - before)]]):format(steps))
         flood("/spin", 300)
         c:must(1, "enqueue", "faulty/spin")
         wait_for_tasks(301)
-        local before = instructions()
-        assert.equal(0, (c:run("run", script)))
+        local _, used, err = c:run("run", script)
         -- With one share for each task, the plugin would have run 300 times as much as the script.
-        assert.truthy(instructions() - before < 150 * steps)
+        assert.truthy(tonumber(used) < 150 * steps, used .. err)
         assert_others_work()
         c:must(1, "jobs", "drop", "faulty")
     end)
