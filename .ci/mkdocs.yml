@@ -30,6 +30,7 @@ nav:
           - guides/write-policy.md
           - guides/prices.md
           - guides/payments.md
+          - guides/online-payments.md
           - guides/codes.md
           - guides/best-seats.md
           - guides/waiting-list.md
@@ -47,6 +48,7 @@ nav:
           - guides/console.md
           - guides/scripts.md
           - guides/plugin-routes.md
+          - guides/write-provider.md
           - guides/http.md
           - guides/redis-clients.md
           - guides/webhooks.md

@@ -178,7 +178,7 @@ async function drain() {
     }
     await until("all jobs are done", async () => {
         if (Object.values(fakes).some((fake) => fake.webhooksInFlight > 0)) return false;
-        const queues = await run("jobs", { linearizable: true });
+        const queues = await run("jobs");
         assert.deepEqual(queues.filter((queue) => queue.dead > 0), []);
         if (queues.some((queue) => queue.failing > 0)) await write("jobs", { action: "retry" }); // Skips the backoff.
         return queues.every((queue) => queue.waiting + queue.failing === 0);

@@ -1,0 +1,181 @@
+--- Tests the plugins stripe and mollie against stateful fakes of their providers.
+local payments = require "spec.support.payments"
+local process = require "spec.support.process"
+
+for _, name in ipairs { "stripe", "mollie" } do
+    describe("the plugin " .. name, function()
+        local shop, c
+
+        local function refunds_of(checkout)
+            local amounts = {}
+            for i, refund in ipairs(shop:fake("find", checkout).refunds) do amounts[i] = refund.amount end
+            return amounts
+        end
+
+        local function wait_for_refund(checkout)
+            process.wait_for("a refund starts", 20, function() return refunds_of(checkout)[1], c:logs() end)
+        end
+
+        --- Waits until the fake has received `count` more requests, which shows that the plugin has polled again.
+        local function wait_for_requests(count)
+            shop:fake "logRequests"
+            process.wait_for("the plugin polls", 20, function() return #shop:fake("get", "requests") >= count end)
+        end
+
+        local function wait_for_warning(pattern)
+            process.wait_for("doctor reports " .. pattern, 20, function() return shop:warning(pattern), c:logs() end)
+        end
+
+        setup(function()
+            shop = payments.shop(name, "100ms")
+            c = shop.c
+        end)
+        teardown(function() shop:close() end)
+        before_each(function() shop:fake("configure", {}) end)
+
+        it("makes one partial refund and then one of the rest, which stay owed while they are pending", function()
+            local order, checkout = shop:buy()
+            shop:fake("configure", { refundMs = -1, lostWebhooks = 1 })
+            c:must(1, "cancel", order, "A" .. shop.seats)
+            wait_for_refund(checkout)
+            wait_for_requests(4)
+            assert.equal(1, #c:must(1, "ledger", "--owed"))
+            assert.same({ 2500 }, refunds_of(checkout))
+            shop:fake("finishRefunds", checkout, "made")
+            process.wait_for("the refund is recorded", 20, function() return #c:must(1, "ledger", "--owed") == 0 end)
+            shop:fake("configure", {})
+            c:must(1, "cancel", order)
+            shop:wait_until("order", order, { refund_owed = false, paid = 0 })
+            assert.same({ 2500, 2500 }, refunds_of(checkout))
+        end)
+
+        it("converts amounts in ISK", function()
+            local order, checkout = shop:buy "2"
+            c:must(1, "cancel", order)
+            shop:wait_until("order", order, { refund_owed = false })
+            assert.same({ name == "stripe" and 500000 or 5000 }, refunds_of(checkout))
+        end)
+
+        it("allows another try after a declined card", function()
+            local order = shop:hold()
+            local declined, attempt = shop:check_out(order)
+            shop:fake("decline", declined)
+            if name == "stripe" then shop:post("/x/stripe/cancel/" .. attempt, {}) end -- Its checkout stays open.
+            shop:wait_until("payment", attempt, { status = name == "stripe" and "expired" or "failed" })
+            local second = shop:check_out(order)
+            assert.not_equal(declined, second)
+            shop:fake("finish", second, "paid")
+            shop:wait_until("order", order, { status = "booked" })
+        end)
+
+        it("ends an attempt that the buyer abandons at the provider", function()
+            local checkout, attempt = shop:check_out(shop:hold())
+            shop:fake("finish", checkout, name == "stripe" and "expired" or "canceled")
+            shop:wait_until("payment", attempt, { status = name == "stripe" and "expired" or "failed" })
+        end)
+
+        it("books nothing while a bank debit is pending, and ends the attempt when it fails", function()
+            local order = shop:hold()
+            local checkout, attempt = shop:check_out(order)
+            shop:fake("finish", checkout, "processing")
+            wait_for_requests(2)
+            assert.equal("open", c:must(1, "payment", attempt).status)
+            shop:fake("finish", checkout, "failed")
+            shop:wait_until("payment", attempt, { status = "failed" })
+            assert.equal("held", c:must(1, "order", order).status)
+        end)
+
+        it("tells the buyer when the provider rejects the amount, and reports no outage", function()
+            local order = shop:hold()
+            c:must(1, "pay", order, "4999", "--method", "cash")
+            assert.equal("DENIED", select(2, shop:request_payment(order, 1)).code)
+            assert.same({}, c:must(1, "jobs", "list", name .. "/outage"))
+            c:must(1, "confirm", order)
+        end)
+
+        it("records a refund from the dashboard, a chargeback and its reversal, and keeps the booking", function()
+            local order, checkout = shop:buy()
+            shop:fake("configure", { repeatedWebhooks = 0.5 })
+            shop:fake("chargeBack", checkout)
+            shop:wait_until("order", order, { status = "booked", balance = 5000 })
+            shop:fake("reverseChargeback", checkout)
+            shop:wait_until("order", order, { balance = 0 })
+            shop:fake("refund", checkout, 700)
+            shop:wait_until("order", order, { status = "booked", balance = 700 })
+        end)
+
+        it("books without webhooks, and `reconcile` lists and records the refund that it missed", function()
+            shop:fake("configure", { lostWebhooks = 1 })
+            local order, checkout = shop:buy()
+            shop:fake("refund", checkout, 700)
+            local rows = c:must(1, "reconcile")
+            assert.same({ 1, order, "different refunds", 700, 0 },
+                { #rows, rows[1].order, rows[1].difference, rows[1].at_provider, rows[1].in_ledger })
+            assert.same({}, c:must(1, "reconcile", name, "--record"))
+            assert.equal(700, c:must(1, "order", order).balance)
+        end)
+
+        it("refunds only the rest after a refund from the dashboard that it has not heard of", function()
+            local order, checkout = shop:buy()
+            shop:fake("configure", { lostWebhooks = 1 })
+            shop:fake("refund", checkout, 700)
+            c:must(1, "cancel", order)
+            shop:wait_until("order", order, { refund_owed = false })
+            assert.same({ 700, 4300 }, refunds_of(checkout))
+        end)
+
+        it("reports a payment in another currency until it is refunded", function()
+            local checkout, attempt = shop:check_out(shop:hold())
+            shop:fake("change", checkout, { currency = name == "stripe" and "usd" or "USD" })
+            shop:fake("finish", checkout, "paid")
+            wait_for_warning("unmatched.*" .. attempt)
+            assert.equal("not in the ledger", c:must(1, "reconcile")[1].difference)
+            shop:fake("refund", checkout, 5000)
+            shop:wait_until("payment", attempt, { resolved = true })
+            assert.is_nil(shop:warning "unmatched")
+            assert.same({}, c:must(1, "reconcile"))
+        end)
+
+        it("loses nothing while the provider is down for an hour", function()
+            local cancelled, refunded = shop:buy()
+            local paying, waiting = shop:hold(), shop:hold()
+            local checkout = shop:check_out(paying)
+            local expires_at = c:must(1, "order", waiting).expires_at
+            shop:fake("configure", { down = true, lostWebhooks = 1 })
+            shop:fake("finish", checkout, "paid")
+            shop:fake("refund", checkout, 100)
+            c:must(1, "cancel", cancelled)
+            for _ = 1, 22 do
+                local status, problem = shop:request_payment(waiting)
+                assert.same({ 503, "NOTREADY" }, { status, problem.code })
+                assert.matches("try again in a few minutes", problem.detail)
+            end
+            assert.equal(expires_at, c:must(1, "order", waiting).expires_at)
+            wait_for_warning(name .. "/outage.*503")
+
+            c:faults(1, "clock 3600 wall")
+            shop:fake("set", { clockOffsetMs = 3600000 })
+            shop:wait_until("order", paying, { status = "expired" })
+            shop:fake("configure", {})
+            c:must(1, "jobs", "retry")
+            shop:wait_until("order", paying, { status = "booked", balance = 100 })
+            shop:wait_until("order", cancelled, { refund_owed = false })
+            assert.same({ 5000 }, refunds_of(refunded))
+            process.wait_for("the warnings end", 20, function() return not shop:warning(name .. "/") end)
+            assert.same({}, c:must(1, "reconcile"))
+        end)
+
+        it("owes a refund again when it bounces, and reports that after a week", function()
+            local order, checkout = shop:buy()
+            c:must(1, "cancel", order)
+            shop:wait_until("order", order, { refund_owed = false })
+            shop:fake("finishRefunds", checkout, "failed")
+            wait_for_warning(name .. "/refund has 1 dead")
+            assert.equal(5000, c:must(1, "order", order).refund_owed)
+            assert.same({ 5000 }, refunds_of(checkout))
+            assert.is_nil(shop:warning "owed a refund")
+            c:faults(1, ("clock %d wall"):format(8 * 86400))
+            wait_for_warning("owed a refund.*" .. order)
+        end)
+    end)
+end
