@@ -11,6 +11,12 @@ local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00
 --- This module is required on use, because a copy of this file must load on nodes that do not have it yet.
 local function zones() return require "engine.time_zone" end
 
+local function ruleset_names(tx)
+    local names = {}
+    for name in pairs(tx:rulesets()) do names[#names + 1] = name end
+    return names
+end
+
 local function shown(value) return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60) end
 
 --- Rejects the request because the event attribute `start` is not a valid time.
@@ -300,7 +306,8 @@ return {
         },
         options = {
             ATTRIBUTES,
-            { "rules", "string", meta = "R", help = "the name of one of the policy's rulesets" },
+            { "rules", "string", meta = "R", complete = ruleset_names,
+                help = "the name of one of the policy's rulesets" },
             { "currency", "string", meta = "C",
                 help = "an ISO 4217 code; defaults to the currency of the first order" },
             { "hall", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
@@ -328,6 +335,7 @@ return {
             ATTRIBUTES,
             { "merge", "json", help = "change only these attributes; null removes an attribute" },
             { "rules", "string", meta = "R",
+                complete = ruleset_names,
                 help = "one of the policy's rulesets, or an empty string for its main rules" },
             { "chart", "chart", meta = "C", help = "the new chart's ID" },
         },

@@ -1,7 +1,17 @@
 --- Converts responses to rows, columns and cell texts, for both tables and CSV. It has no side effects.
 local M = {}
 
-local function is_list(value) return type(value) == "table" and (#value > 0 or next(value) == nil) end
+local function is_list(value) return type(value) == "table" and type((next(value))) ~= "string" end
+
+--- Returns the last index of a list, and whether the list has holes, which are nulls in its JSON.
+local function extent(list)
+    local last, count = 0, 0
+    for index in pairs(list) do last, count = math.max(last, index), count + 1 end
+    return last, count < last
+end
+
+--- Returns whether the value is a list with holes.
+function M.has_holes(value) return is_list(value) and select(2, extent(value)) end
 
 local function sorted_keys(t)
     local keys = {}
@@ -51,8 +61,9 @@ local function cell(context, key, value)
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end
     if is_list(value) then
         local parts, events = {}, seat_of(value[1]) and several_events(value)
-        for i, item in ipairs(value) do
-            parts[i] = seat_of(item) and word_of(item, events) or cell(context, "", item)
+        for i = 1, extent(value) do
+            local item = value[i]
+            parts[i] = item == nil and "nil" or seat_of(item) and word_of(item, events) or cell(context, "", item)
         end
         return table.concat(parts, " ")
     end

@@ -1,10 +1,16 @@
 --- Helps the user to type a line: hints, prompts for missing arguments, confirmation of dangerous commands, and which
 --- lines stay out of the history. It runs in the client. Only the node decides what a line means.
+local line_values = require "console.line_values"
+local lua_help = require "console.lua_help"
 local typed_lines = require "console.typed_lines"
 
 local M = { pasted = typed_lines.pasted, forgotten = typed_lines.forgotten }
 
 local by_name = {}
+
+--- Functions that render.c provides.
+---@type { encode: (fun(value: any): string), list: (fun(folder: string): string[]), source: fun(name: string): string }
+M.native = nil
 
 --- Stores the command definitions from a response of `commands`.
 ---@param list table[]
@@ -185,6 +191,74 @@ function M.file(line, from)
     end)
 end
 
+--- One argument of a command line.
+---@class LineWord
+---@field source string The word as it was typed, with its quotes.
+---@field text string The word without quotes and escapes.
+---@field from integer The position of its first byte.
+---@field argument table? The definition of the argument that it is the value of.
+
+--- Returns the words after the name of a command. `$(...)` counts as one word. The list is empty if the line is Lua.
+---@return LineWord[]
+local function arguments_of(line)
+    local definition = command_of(line)
+    if not definition then return {} end
+    local list, texts, words, at = positionals_of(definition), {}, {}, line:find "%S"
+    while at do
+        local text, after, closed = word_at(line, at)
+        if not closed then return {} end
+        after = line:match("^%$%b()()%f[%s\0]", at) or after
+        local count, _, waiting = given(definition, texts, #texts)
+        local last = list[#list]
+        local argument = waiting or list[count + 1] or last and last.many and last or nil
+        words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
+        texts[#texts + 1] = text
+        at = line:find("%S", after)
+    end
+    return words
+end
+
+--- See line_values.query. `typed` is "typed" for a line from a terminal.
+function M.values_query(line, typed) return line_values.query(arguments_of(line), typed == "typed") end
+
+--- See line_values.replace.
+function M.with_values(results, line, typed)
+    return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
+end
+
+-- The argument types for which `>` is never a value.
+local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, time = true }
+
+--- Recognizes `> FILE LINE` and `COMMAND ARG... > FILE`. At the end of a line, `>` is data if the command accepts it
+--- and the following word as arguments.
+---@return string? file, string? line
+function M.redirection(line)
+    local at = line:match "^%s*>%s*()[^%s>]"
+    if at then
+        local file, after, closed = word_at(line, at)
+        if closed and line:find("%S", after) then return file, line:match("^%s*(.*)$", after) end
+        return nil
+    end
+    local words = arguments_of(line)
+    local arrow, file = words[#words - 1], words[#words]
+    if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
+    local argument = arrow.argument
+    if argument and (argument.option or file.argument and not NEVER_ARROW[argument.type]) then return nil end
+    return file.text, line:sub(1, arrow.from - 1)
+end
+
+--- Returns the help for a line such as `help show` or `help tx:take`, or nil.
+function M.lua_help(line)
+    local topic = M.topic(line)
+    return topic and (lua_help.find(topic, M.native.source "node/script_types")
+        or lua_help.find(topic, M.native.source "usher/types"))
+end
+
+--- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
+function M.chunk(text)
+    return not command_of(text:match "^%s*([^\n]*)") and load(text, "=edit", "t") and (text:gsub("%s+$", "")) or nil
+end
+
 --- Returns the arguments that may still follow, to show at the right edge of the screen, or "".
 ---@param line string
 ---@return string
@@ -281,9 +355,10 @@ end
 --- Returns the confirmation prompt for a line or nil, and the line without --yes.
 ---@return string? question, string line
 function M.confirm(line)
-    local definition = command_of(line)
+    local command = select(2, M.redirection(line)) or line
+    local definition = command_of(command)
     if not definition or help_of(line) then return nil, line end
-    local words = M.words(line)
+    local words = M.words(command)
     local own
     for _, argument in ipairs(definition.args) do own = own or argument.name == "yes" end
     local danger = DANGEROUS[definition.name]
@@ -356,6 +431,7 @@ function M.keep(line)
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
+    line = select(2, M.redirection(line)) or line
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
     return "file"
@@ -364,8 +440,8 @@ end
 local FORMATS = { table = "aligned columns", json = "as clients receive it", lua = "a Lua table",
     csv = "comma-separated values" }
 
---- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run" or
---- "history") and its argument, or nil. For "line", the argument is the line to send instead.
+--- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run",
+--- "timing", "edit" or "history") and its argument, or nil. For "line", the argument is the line to send instead.
 function M.own(line)
     local plain = line:match("^%s*(.-)%s*$")
     if plain == "exit" or plain == "quit" then return "exit" end
@@ -377,6 +453,12 @@ function M.own(line)
     if word then return "line", "help " .. word end
     if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then -- a policy's `run` command takes precedence
         return "run", table.concat(M.words(plain), "\n", 2)
+    end
+    local called = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
+    if called and called ~= "call" and called ~= "each" then return "line", "help " .. called:gsub("_", "-") end
+    if (plain == "timing on" or plain == "timing off") and not by_name.timing then return "timing", plain:sub(8) end
+    if (plain == "edit" or plain:find "^edit%s+[%w_./~]") and not by_name.edit and #M.words(plain) <= 2 then
+        return "edit", M.words(plain)[2]
     end
     local count = plain:match("^history%s*(%d*)$")
     if count then return "history", count end
@@ -416,6 +498,40 @@ local function with_own(answer, typed)
     items[1] = { text = "output", help = "the console's output format" }
     for _, item in ipairs(answer.items or {}) do items[#items + 1] = item end
     return { from = #before, items = items, hint = answer.hint }
+end
+
+-- Patterns for the text that precedes a path on the user's machine.
+local BEFORE_PATH = { "^%s*run%s+", "^%s*edit%s+", "^%s*backup%s+", "^%s*>%s*", "^%s*plugin%s+install%s+" }
+for verb in ("check deploy diff profile rehearse test"):gmatch "%a+" do
+    BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*policy%s+" .. verb .. "%s+"
+end
+local BEFORE_PATH_IN_COMMAND = { "^.*%s@", "^.*%s>%s+" }
+
+--- Returns the offset of the path that is being typed, or nil if the last word is not a path.
+local function path_offset(typed)
+    for _, patterns in ipairs { BEFORE_PATH, command_of(typed) and BEFORE_PATH_IN_COMMAND or {} } do
+        for _, pattern in ipairs(patterns) do
+            local before = typed:match(pattern)
+            if before and not typed:sub(#before + 1):gsub("\\.", ""):find "[%s'\"]" then return #before end
+        end
+    end
+end
+
+--- Returns the files that complete the last word, or nil if it is not a path or no file matches.
+local function path_completions(typed)
+    local offset = path_offset(typed)
+    if not offset then return nil end
+    local folder, start = typed:sub(offset + 1):match "^(.-)([^/]*)$"
+    local items = {}
+    for _, name in ipairs(M.native.list(folder == "" and "." or (folder:gsub("\\(.)", "%1")))) do
+        local text = name:gsub("[ '\"\\]", "\\%0")
+        local is_hidden = name:find "^%." and not start:find "^%." or name:find "%c"
+        if text:sub(1, #start) == start and not is_hidden then
+            items[#items + 1] = { text = text, open = name:find "/$" ~= nil }
+        end
+    end
+    table.sort(items, function(a, b) return a.text < b.text end)
+    return items[1] and { from = #typed - #start, items = items }
 end
 
 local function width_of(text) return utf8.len(text) or #text end
@@ -470,7 +586,7 @@ end
 ---@param typed string the line up to the cursor
 ---@return string insert, string show
 function M.tab(answer, typed, width)
-    answer = with_own(answer, typed)
+    answer = path_completions(typed) or with_own(answer, typed)
     local items = answer.items or {}
     if #items == 0 then return "", answer.hint or "" end
     local have = typed:sub(answer.from + 1)

@@ -171,7 +171,7 @@ local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" 
 
 -- Returns whether the value is a list of objects other than seats. Such a list is shown as a separate table.
 local function is_table(value)
-    local first = type(value) == "table" and value[1]
+    local first = type(value) == "table" and not answer_rows.has_holes(value) and value[1]
     return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
 end
 
@@ -350,10 +350,12 @@ local function as_lua(value, indent)
     if type(value) ~= "table" then return tostring(value) end
     if next(value) == nil then return "{}" end
     local inner, lines = indent .. "  ", {}
-    if is_list(value) then
+    if is_list(value) and not answer_rows.has_holes(value) then
         for _, item in ipairs(value) do lines[#lines + 1] = inner .. as_lua(item, inner) end
     else
-        for _, key in ipairs(sorted_keys(value)) do
+        local keys = sorted_keys(value)
+        if is_list(value) then table.sort(keys) end
+        for _, key in ipairs(keys) do
             lines[#lines + 1] = ("%s%s = %s"):format(inner, lua_key(key), as_lua(value[key], inner))
         end
     end
@@ -361,6 +363,14 @@ local function as_lua(value, indent)
 end
 
 M.cell, M.csv_cell, M.columns_of, M.as_csv, M.as_lua = cell, csv.cell, columns_of, csv.text, as_lua
+
+--- Converts a list with holes to one row for each element, so that the output shows the indexes.
+local function indexed_rows(list)
+    local rows = {}
+    for index, value in pairs(list) do rows[#rows + 1] = { index = index, value = value } end
+    table.sort(rows, function(a, b) return a.index < b.index end)
+    return rows
+end
 
 --- Formats one response.
 ---@param text string the response as JSON
@@ -376,6 +386,7 @@ function M.render(text, value, columns, context)
     if type(value) == "string" and value:find "^\u{FEFF}" then
         return (value:gsub("\n$", ""):gsub("[^%C\r\n\t]", "?"))
     end
+    if answer_rows.has_holes(value) then value, columns = indexed_rows(value), { "index", "value" } end
     value = amounts.report(context.command, value) or value
     if context.format == "csv" then return csv.text(context, value, columns) end
     -- a chart stays JSON, so that it can be saved

@@ -281,7 +281,9 @@ end
 ---@param options? { columns: string[] } The columns of a table, in display order.
 function M.show(value, options)
     local columns = options and options.columns
-    host.emit("value", json.encode(value), columns and json.encode(json.list(columns)) or "")
+    local is_json, text = pcall(json.encode, value)
+    if not is_json then return host.emit("out", require "engine.inspect"(value) .. "\n") end
+    host.emit("value", text, columns and json.encode(json.list(columns)) or "")
 end
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
@@ -404,15 +406,7 @@ local function echo(results, whole)
     while last > 1 and results[last] == nil do last = last - 1 end
     for i = 1, last do
         local value = results[i]
-        if value ~= nil or whole then
-            local ok, text = pcall(json.encode, value)
-            if ok then
-                host.emit("value", text, "")
-            else
-                local name = tostring(value)
-                host.emit("out", name == "table" and ("table (not shown: %s)\n"):format(text) or name .. "\n")
-            end
-        end
+        if value ~= nil or whole then M.show(value) end
     end
     return results[1]
 end

@@ -170,7 +170,7 @@ function Context:columns(names) end
 function print(...) end
 
 --- Displays a value in the same way as the console displays a response.
----@param value any The value, which must be encodable as JSON.
+---@param value any The value. If JSON cannot represent it, it is printed in Lua's syntax.
 ---@param options? { columns: string[] } The columns of a table, in display order.
 function show(value, options) end
 

@@ -106,7 +106,7 @@ describe("the console and `usher run`", function()
     end)
 
     it("explains why a table cannot be printed, and that `run` needs a script", function()
-        assert.matches("^table %(.*function", (select(2, usher { "console", "-c", "= { f = print }" })))
+        assert.matches("^{ f = <function> }", (select(2, usher { "console", "-c", "= { f = print }" })))
         assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)
 

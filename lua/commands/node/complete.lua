@@ -157,7 +157,18 @@ local function seats_of_event(items, event, wanted, before)
 end
 
 --- Adds seat labels to the completion candidates, from the order or the event that the line names.
+--- If the word so far is `SEAT=` or `COUNT=`, adds the ticket types in the event's price list and returns true.
+local function ticket_types(items, line)
+    local before = items.prefix:match "^[^=]+="
+    local event = before and (before:match "^([^:]+):" or event_of(line))
+    for _, price in ipairs((event and usher.call("usher:prices", event) or {}).prices or {}) do
+        if price.type then items:add(before .. price.type) end
+    end
+    return before ~= nil
+end
+
 function by_type.seat(items, line)
+    if ticket_types(items, line) then return end
     local event, before = event_of(line), ""
     local range, order = items.prefix:match("^(.+%.%.)"), nil
     local other = items.prefix:match("^([^:]+):")
@@ -203,6 +214,7 @@ end
 local BY_ARGUMENT = {
     ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart,
     ["get key"] = keys, ["set key"] = keys, ["keys prefix"] = keys, ["kill id"] = tasks,
+    ["best count"] = ticket_types, ["best tickets"] = ticket_types,
 }
 
 --- Calls the argument's own `complete` function. Returns nil if it has none or the call fails. For a policy's command,

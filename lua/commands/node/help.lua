@@ -103,7 +103,12 @@ Ctrl-C               discard the line, or stop the running statement
 Ctrl-D, exit         leave the console; the node keeps running
 COMMAND ?            show the command's help
 @FILE                use the file's text as an argument; write @@ for a literal @
-= EXPRESSION         evaluate Lua (see `help lua`); _ is the last result
+= EXPRESSION         evaluate Lua (see `help lua`); _ is the last result, and _2 and _3 came before it
+$NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
+COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
+edit [FILE]          open the last statement or a file in your editor, and run what you save
+timing on|off        show how long each line takes
+help NAME            show the help for a Lua function or class, such as show or tx:take
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
 run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff PATH

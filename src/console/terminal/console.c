@@ -11,9 +11,11 @@
 #include "console/console.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -80,6 +82,8 @@ static void set_format(struct console *c, const struct buf *name)
 static void report_result(struct console *c, int status, const struct error *e,
                           const struct buf *traceback);
 
+static bool load_commands(struct console *c, struct error *e);
+
 /* Runs a script file. `words` has the script's path and its arguments, one per line. */
 static void run_file(struct console *c, struct buf *words)
 {
@@ -108,7 +112,11 @@ static void run_file(struct console *c, struct buf *words)
 static bool run_console_line(struct console *c, struct span *line, struct buf *argument)
 {
     struct buf what = BUF_INIT;
+    struct error ignored;
     bool done = false;
+    if (memmem(line->data, line->len, "timing o", strlen("timing o")) != NULL) {
+        (void)load_commands(c, &ignored); /* A user's command named `timing` takes precedence. */
+    }
     if (render_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
         if (span_is(verb, "exit")) {
@@ -123,6 +131,9 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
             c->failed = done = true;
         } else if (span_is(verb, "run") && argument->len > 0) {
             run_file(c, argument);
+            done = true;
+        } else if (span_is(verb, "timing")) {
+            c->timing = span_is(buf_span(argument), "on");
             done = true;
         } else if (span_is(verb, "line")) {
             *line = buf_span(argument);
@@ -189,6 +200,19 @@ static bool show_program_help(struct console *c)
     return shown;
 }
 
+/* Prints the help for a Lua name, as in `help show`. Returns whether there is any. */
+static bool show_lua_help(struct console *c)
+{
+    struct buf text = BUF_INIT;
+    bool found = render_line_help(c->render, "lua_help", &c->running, 1, &text, NULL);
+    if (found) {
+        buf_put_u8(&text, '\n');
+        render_frame(c->render, span_of("out"), buf_span(&text), SPAN_EMPTY);
+    }
+    buf_free(&text);
+    return found;
+}
+
 /* Passes the node's command definitions to line_help.lua. Returns false if the node does not send
  * them. */
 static bool load_commands(struct console *c, struct error *e)
@@ -235,7 +259,7 @@ static void run_statement(struct console *c)
         status = client_line(c->client, c->running, &c->hooks, &e, &traceback);
         incomplete = status == STATUS_INCOMPLETE && e.code == 0;
         hint_at_shell(c, &e);
-        if (e.code == ERR_NOTFOUND && show_program_help(c)) {
+        if (e.code == ERR_NOTFOUND && (show_program_help(c) || show_lua_help(c))) {
             status = 0;
             error_clear(&e);
         }
@@ -312,9 +336,70 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
     return code;
 }
 
-void console_feed(struct console *c, struct span line)
+static void collect_output(void *arg, struct span kind, struct span text, struct span columns)
 {
-    struct buf argument = BUF_INIT;
+    (void)columns;
+    if (span_is(kind, "out")) {
+        buf_clear(arg);
+        buf_put(arg, text.data, text.len);
+    }
+}
+
+static void explain_waiting_query(void *arg, unsigned n)
+{
+    (void)arg, (void)n;
+    (void)fputs("\r\33[Kthe node has not responded yet. Press Ctrl-C again to disconnect.\n",
+                stderr);
+}
+
+int console_query(struct console *c, struct span statement, struct buf *out, struct error *e)
+{
+    struct buf traceback = BUF_INIT;
+    struct client_hooks hooks = { .output = collect_output,
+                                  .still_waiting = explain_waiting_query,
+                                  .arg = out,
+                                  .interrupts = c->hooks.interrupts,
+                                  .wake_fd = c->hooks.wake_fd };
+    interrupt_clear();
+    int status = client_line(c->client, statement, &hooks, e, &traceback);
+    buf_free(&traceback);
+    if (status != 0 && e->code == 0) {
+        (void)error_set(e, ERR_BADARG, "the Lua expression is incomplete");
+    }
+    return e->code;
+}
+
+/* Replaces the arguments such as `$_.order` with their values. If there are any, *line then points
+ * into `storage`. */
+static int replace_values(struct console *c, struct span *line, struct buf *storage,
+                          struct error *e)
+{
+    struct buf query = BUF_INIT, values = BUF_INIT, problem = BUF_INIT;
+    struct span args[] = { SPAN_EMPTY, *line, span_of(c->typed ? "typed" : "") };
+    int code = 0;
+    if (memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
+        render_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
+        (code = console_query(c, buf_span(&query), &values, e)) == 0) {
+        args[0] = buf_span(&values);
+        if (render_line_help_json(c->render, "with_values", args, 3, storage, &problem)) {
+            *line = buf_span(storage);
+        } else {
+            struct span why = problem.len > 0 ? buf_span(&problem)
+                                              : span_of("a $ argument could not be evaluated");
+            code = error_set(e, ERR_BADARG, "%.*s", SPAN_ARG(why));
+            error_hint(e, "put the argument in quotes to pass it as text");
+        }
+    }
+    buf_free(&query);
+    buf_free(&values);
+    buf_free(&problem);
+    return code;
+}
+
+/* Adds a line to the current statement, and runs the statement if it is complete. */
+static void run_line(struct console *c, struct span line)
+{
+    struct buf argument = BUF_INIT, replaced = BUF_INIT;
     struct error e;
     int code = 0;
     if (c->statement.len > 0) {
@@ -323,9 +408,10 @@ void console_feed(struct console *c, struct span line)
     } else if (console_is_blank(line) || run_console_line(c, &line, &argument)) {
         buf_free(&argument);
         return;
-    } else {
+    } else if ((code = replace_values(c, &line, &replaced, &e)) == 0) {
         code = put_line(c, line, &c->statement, &e);
     }
+    buf_free(&replaced);
     buf_free(&argument);
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
@@ -340,6 +426,89 @@ void console_feed(struct console *c, struct span line)
         return;
     }
     run_statement(c);
+}
+
+/* If the line has `> FILE`, opens the file and sends the output there. *line then points into
+ * `rest`. The file is not truncated yet, so a statement that fails without output leaves it intact.
+ */
+static int begin_redirection(struct console *c, struct span *line, struct buf *rest,
+                             struct error *e)
+{
+    struct buf path = BUF_INIT;
+    int code = 0;
+    if (memmem(line->data, line->len, " > ", 3) != NULL) {
+        (void)load_commands(c, e);
+    }
+    if (memchr(line->data, '>', line->len) != NULL &&
+        render_line_help(c->render, "redirection", line, 1, &path, rest)) {
+        buf_put_u8(&path, 0);
+        int fd = open((char *)path.data, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+        c->output = fd >= 0 ? fdopen(fd, "w") : NULL;
+        if (c->output != NULL) {
+            render_set_output(c->render, c->output);
+            *line = buf_span(rest);
+        } else {
+            code = error_set(e, ERR_IO, "cannot write %s: %s", (char *)path.data, strerror(errno));
+            error_hint(e, "nothing was run");
+        }
+    }
+    buf_free(&path);
+    return code;
+}
+
+/* Closes the file of `> FILE`, if any. Its old text is removed unless the statement failed without
+ * output. */
+static void end_redirection(struct console *c, bool failed)
+{
+    if (c->output == NULL) {
+        return;
+    }
+    off_t size = ftello(c->output); /* This is -1 for a pipe. A device ignores the truncation. */
+    if ((size > 0 || (size == 0 && !failed)) && ftruncate(fileno(c->output), size) != 0 &&
+        errno != EINVAL) {
+        (void)fprintf(stderr, "IO cannot truncate the output file: %s\n", strerror(errno));
+        c->failed = true;
+    }
+    (void)fclose(c->output);
+    c->output = NULL;
+    render_set_output(c->render, stdout);
+}
+
+void console_discard(struct console *c)
+{
+    buf_clear(&c->statement);
+    end_redirection(c, true);
+}
+
+static double monotonic_ms(void)
+{
+    struct timespec now;
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
+}
+
+void console_feed(struct console *c, struct span line)
+{
+    struct buf rest = BUF_INIT;
+    struct error e;
+    bool failed_earlier = c->failed, timed = c->timing && !console_is_blank(line);
+    double start_ms = monotonic_ms();
+    error_clear(&e);
+    c->failed =
+        c->statement.len == 0 && line.len > 0 && begin_redirection(c, &line, &rest, &e) != 0;
+    if (c->failed) {
+        render_error(&e, SPAN_EMPTY);
+    } else {
+        run_line(c, line);
+    }
+    if (c->statement.len == 0) {
+        end_redirection(c, c->failed);
+        if (timed && c->timing) {
+            (void)fprintf(stderr, "time: %.1f ms\n", monotonic_ms() - start_ms);
+        }
+    }
+    c->failed = c->failed || failed_earlier;
+    buf_free(&rest);
 }
 
 static void finish_input(struct console *c)
@@ -400,6 +569,7 @@ int console_main(const struct console_options *o)
     struct error e;
     struct console c = { .o = o };
     bool terminal = o->commands == NULL && isatty(STDIN_FILENO) == 1;
+    c.typed = terminal;
     int code = open_console(&c, &e);
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
@@ -417,6 +587,7 @@ int console_main(const struct console_options *o)
     } else {
         run_pipe(&c);
     }
+    console_discard(&c);
     interrupt_release();
     client_close(c.client);
     render_free(c.render);

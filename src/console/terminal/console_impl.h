@@ -15,6 +15,9 @@ struct console {
     struct span running;  /* The statement that the node is running. */
     unsigned sessions;    /* The value of client_sessions() after the last statement. */
     bool failed;          /* True if any statement has failed. */
+    bool typed;           /* True if a person types the lines in a terminal. */
+    bool timing;          /* True after `timing on`. */
+    FILE *output;         /* The file of the current statement's `> FILE`, or NULL. */
     bool leave;
     bool exited; /* True if a statement called exit(n), with n in `exit_status`. */
     int exit_status;
@@ -23,7 +26,12 @@ struct console {
 /* Appends a line to the current statement and runs it. If the statement is incomplete, it stays in
  * c->statement until more lines arrive. */
 void console_feed(struct console *c, struct span line);
+/* Discards an unfinished statement. */
+void console_discard(struct console *c);
 bool console_is_blank(struct span line);
+/* Runs a Lua statement in the session and stores the last line that it prints in `out`. Returns an
+ * error code. */
+int console_query(struct console *c, struct span statement, struct buf *out, struct error *e);
 
 /* Reads and runs typed lines until the user exits or the node stops. */
 void terminal_run(struct console *c);

@@ -5,12 +5,14 @@
  * libraries. `require "console.NAME"` loads a built-in module. */
 #include "console/terminal/render.h"
 
+#include <dirent.h>
 #include <lauxlib.h>
 #include <lua.h>
 #include <lualib.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/embed.h"
@@ -50,6 +52,46 @@ static void store_module(lua_State *L, const char *name)
     lua_setfield(L, LUA_REGISTRYINDEX, name);
 }
 
+/* Implements list(folder), which returns the names in a folder. Those of folders end with "/". */
+static int list_folder(lua_State *L)
+{
+    DIR *folder = opendir(luaL_checkstring(L, 1));
+    lua_newtable(L);
+    if (folder == NULL) {
+        return 1;
+    }
+    lua_Integer count = 0;
+    for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
+        struct stat info;
+        bool is_folder =
+            fstatat(dirfd(folder), entry->d_name, &info, 0) == 0 && S_ISDIR(info.st_mode);
+        lua_pushfstring(L, "%s%s", entry->d_name, is_folder ? "/" : "");
+        lua_rawseti(L, -2, ++count);
+    }
+    (void)closedir(folder);
+    return 1;
+}
+
+/* Implements source(name), which returns the text of a built-in Lua file, or "". */
+static int builtin_source(lua_State *L)
+{
+    const struct embed_file *file = embed_find(luaL_checkstring(L, 1));
+    lua_pushlstring(L, file != NULL ? file->text : "", file != NULL ? file->len : 0);
+    return 1;
+}
+
+/* Sets the field `native` of line_help.lua: the JSON library and the functions above. */
+static void open_native(lua_State *L)
+{
+    static const luaL_Reg functions[] = { { "list", list_folder },
+                                          { "source", builtin_source },
+                                          { NULL, NULL } };
+    lua_getfield(L, LUA_REGISTRYINDEX, "console.line_help");
+    (void)lua_json_open(L, NULL);
+    luaL_setfuncs(L, functions, 0);
+    lua_setfield(L, -2, "native");
+}
+
 static int open_state(lua_State *L)
 {
     luaL_openlibs(L);
@@ -68,6 +110,7 @@ static int open_state(lua_State *L)
     store_module(L, "console.render");
     store_module(L, "console.live_output");
     store_module(L, "console.line_help");
+    open_native(L);
     return 0;
 }
 
@@ -84,16 +127,21 @@ int render_format(struct render *r, const char *format, struct error *e)
     return ERR_BADARG;
 }
 
+void render_set_output(struct render *r, FILE *out)
+{
+    const char *term = getenv("TERM");
+    r->out = out;
+    r->tty = isatty(fileno(out)) == 1;
+    r->color = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
+}
+
 int render_new(const char *format, FILE *out, struct render **result, struct error *e)
 {
     struct render *r = mem_zalloc(sizeof *r);
     if (r == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    const char *term = getenv("TERM");
-    r->out = out;
-    r->tty = isatty(fileno(out)) == 1;
-    r->color = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
+    render_set_output(r, out);
     r->L = luaL_newstate();
     int code =
         r->L != NULL ? render_format(r, format, e) : error_set(e, ERR_NOMEM, "out of memory");
@@ -220,7 +268,7 @@ static void print_job(struct render *r, const struct render_job *job, const char
         end = "\n";
     }
     end_progress(r);
-    if (!r->paged || end[0] == 0 || !pager_show(r->out, text, r->color)) {
+    if (!r->paged || !r->tty || end[0] == 0 || !pager_show(r->out, text, r->color)) {
         (void)fwrite(text.data, 1, text.len, r->out);
         (void)fputs(end, r->out);
     }

@@ -237,12 +237,23 @@ struct build {
     size_t args_count;
     bool script;
     bool incomplete;
+    bool syntax_error; /* The statement does not compile. */
+    bool known_name;   /* The line's first word is a Lua variable. */
 };
 
 /* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
- * session's table of globals. */
+ * session's table of globals. The last three results are also kept in `_1` to `_3`. These are
+ * globals of the VM, so the user's own variables with those names hide them. */
 static int remember_value(lua_State *L)
 {
+    lua_settop(L, 1);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->sandbox.globals);
+    lua_getfield(L, 2, "_2");
+    lua_setfield(L, 2, "_3");
+    lua_getfield(L, 2, "_1");
+    lua_setfield(L, 2, "_2");
+    lua_pushvalue(L, 1);
+    lua_setfield(L, 2, "_1");
     lua_settop(L, 1);
     lua_pushliteral(L, "_");
     lua_insert(L, 1);
@@ -282,6 +293,16 @@ static int compile_text(lua_State *L, const char *prefix, struct span text, cons
     return rc;
 }
 
+/* Returns the run of name characters at the start of a line. */
+static struct span first_word(struct span line)
+{
+    size_t n = 0;
+    while (n < line.len && is_name_char(line.data[n])) {
+        n++;
+    }
+    return span_make(line.data, n);
+}
+
 /* [-0, +1] Compiles the line as an expression if possible, and otherwise as a statement. Raises the
  * syntax error if that fails. */
 static void push_statement(lua_State *L, struct build *b)
@@ -297,7 +318,13 @@ static void push_statement(lua_State *L, struct build *b)
         }
         early = is_incomplete_syntax(L);
     }
+    struct span word = first_word(b->line);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
+    lua_pushlstring(L, word.data, word.len);
+    b->known_name = lua_gettable(L, -2) != LUA_TNIL;
+    lua_pop(L, 2);
     b->incomplete = early;
+    b->syntax_error = true;
     (void)lua_error(L);
 }
 
@@ -382,15 +409,27 @@ static int build_protected(lua_State *L)
     return 0;
 }
 
+/* Returns whether a line that does not compile was meant as Lua, judging by its first word. */
+static bool starts_like_lua(const struct build *b)
+{
+    static const char *const keywords[] = { "break", "do",   "else",     "elseif", "end",
+                                            "false", "for",  "function", "goto",   "if",
+                                            "local", "nil",  "not",      "repeat", "return",
+                                            "then",  "true", "until",    "while",  NULL };
+    for (const char *const *keyword = keywords; *keyword != NULL; keyword++) {
+        if (span_is(first_word(b->line), *keyword)) {
+            return true;
+        }
+    }
+    return b->known_name || memmem(b->line.data, b->line.len, " = ", 3) != NULL;
+}
+
 /* Replaces a Lua error with an unknown-command error if the line looks like a misspelled command,
  * and suggests the closest command name. */
 static void suggest_command(const struct build *b, struct error *e)
 {
-    size_t n = 0;
+    size_t n = first_word(b->line).len;
     char lua[ERROR_MESSAGE_BYTES];
-    while (n < b->line.len && is_name_char(b->line.data[n])) {
-        n++;
-    }
     struct span rest = trim_blanks(span_make(b->line.data + n, b->line.len - n));
     if (b->script || b->words != 0 || b->expression || n == 0 ||
         (rest.len > 0 && (!is_blank(b->line.data[n]) || strchr("=([.:,+*/<>~%^", rest.data[0])))) {
@@ -427,8 +466,11 @@ static struct task *start_statement(struct build *b)
     lua_pop(L, 1);
     if (b->incomplete) {
         error_clear(&e);
-    } else {
+    } else if (!b->syntax_error || !starts_like_lua(b)) {
         suggest_command(b, &e);
+    }
+    if (b->syntax_error && e.code == ERR_BADARG) {
+        error_hint(&e, "this is a Lua syntax error");
     }
     task_fail(b->t, b->incomplete ? STATUS_INCOMPLETE : 1, &e);
     return b->t;

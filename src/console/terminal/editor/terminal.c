@@ -208,10 +208,60 @@ static void handle_line(struct terminal *t, struct span line)
     }
     if (c->statement.len == 0 && !console_is_blank(buf_span(&whole))) {
         warn_if_no_effect(t, &whole);
+        buf_clear(&t->previous);
+        buf_put(&t->previous, whole.data, whole.len);
         remember_statement(t, &whole);
     }
     buf_free(&text);
     buf_free(&whole);
+}
+
+/* Returns whether the session has a variable named `edit`, which takes precedence over the line. */
+static bool has_edit_variable(struct terminal *t)
+{
+    struct buf text = BUF_INIT;
+    struct error e;
+    bool has = console_query(t->c, span_of("do print(edit ~= nil) end"), &text, &e) == 0 &&
+               span_is(buf_span(&text), "true\n");
+    buf_free(&text);
+    return has;
+}
+
+/* Runs text from the editor: as one statement if it is Lua, and otherwise like pasted lines. */
+static void run_edited(struct terminal *t, struct span text)
+{
+    struct buf chunk = BUF_INIT;
+    if (render_line_help(t->c->render, "chunk", &text, 1, &chunk, NULL)) {
+        (void)printf("%.*s\n", (int)chunk.len, (char *)chunk.data);
+        (void)fflush(stdout);
+        handle_line(t, buf_span(&chunk));
+    } else {
+        buf_clear(&t->pasted);
+        t->pasted_at = 0;
+        buf_put(&t->pasted, text.data, text.len);
+        buf_put_str(&t->pasted, text.data[text.len - 1] == '\n' ? "" : "\n");
+    }
+    buf_free(&chunk);
+}
+
+/* Runs the line if it is `edit [FILE]`. Returns false for any other line. */
+static bool run_edit_line(struct terminal *t, struct span line)
+{
+    struct buf verb = BUF_INIT, file = BUF_INIT, text = BUF_INIT;
+    bool is_edit = t->c->statement.len == 0 &&
+                   render_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
+                   span_is(buf_span(&verb), "edit") && !has_edit_variable(t);
+    if (is_edit) {
+        terminal_edit(t, buf_span(&file), &text);
+        disable_echo();
+    }
+    if (!console_is_blank(buf_span(&text))) {
+        run_edited(t, buf_span(&text));
+    }
+    buf_free(&verb);
+    buf_free(&file);
+    buf_free(&text);
+    return is_edit;
 }
 
 static void open_editor(struct terminal *t)
@@ -258,9 +308,9 @@ static void close_editor(struct terminal *t)
 {
     history_end(t->history_list);
     el_end(t->el);
-    struct buf *all[] = { &t->prompt,          &t->more,   &t->hint, &t->shown_hint,
-                          &t->answer,          &t->insert, &t->show, &t->line,
-                          &t->commands_prompt, &t->pasted, &t->chunk };
+    struct buf *all[] = { &t->prompt,          &t->more,   &t->hint,  &t->shown_hint,
+                          &t->answer,          &t->insert, &t->show,  &t->line,
+                          &t->commands_prompt, &t->pasted, &t->chunk, &t->previous };
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         buf_free(all[i]);
     }
@@ -281,8 +331,7 @@ static bool wait_for_prompt(struct terminal *t)
 void terminal_run(struct console *c)
 {
     struct terminal t = { .c = c };
-    struct termios before;
-    bool kept = tcgetattr(STDIN_FILENO, &before) == 0;
+    t.has_shell_mode = tcgetattr(STDIN_FILENO, &t.shell_mode) == 0;
     struct error e;
     log_share_terminal(c->o->in_node);
     open_editor(&t);
@@ -304,14 +353,14 @@ void terminal_run(struct console *c)
             break;
         }
         if (r != READ_LINE) { /* Ctrl-C or Ctrl-D discards an unfinished statement. */
-            buf_clear(&c->statement);
-        } else {
+            console_discard(c);
+        } else if (!run_edit_line(&t, line)) {
             handle_line(&t, line);
         }
     }
     close_editor(&t);
     log_share_terminal(false);
-    if (kept) {
-        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &before);
+    if (t.has_shell_mode) {
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &t.shell_mode);
     }
 }

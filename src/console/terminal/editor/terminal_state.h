@@ -6,12 +6,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <wchar.h>
 
 #include "base/buf.h"
 #include "console/terminal/console_impl.h"
 
 struct terminal {
+    struct termios shell_mode; /* The terminal's mode before the console started. */
+    bool has_shell_mode;
+    struct buf previous; /* The last statement, for `edit`. */
     struct console *c;
     EditLine *el;
     History *history_list;
@@ -98,6 +102,13 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line);
 /* Prompts for confirmation of a dangerous command. Returns false if the user declines or the dry
  * run fails. */
 bool terminal_confirm(struct terminal *t, struct buf *line);
+
+/* ---- terminal_edit.c: the external editor ---- */
+
+/* Opens `file` in the user's editor, or the previous statement if `file` is empty, and appends the
+ * saved text to `out`. If nothing was saved or an error occurs, it prints why and appends nothing.
+ */
+void terminal_edit(const struct terminal *t, struct span file, struct buf *out);
 
 /* ---- line_history.c: the history file ---- */
 

@@ -1,0 +1,92 @@
+--- Replaces arguments such as `$_.order` in a command line with the values of Lua expressions. The console first sends
+--- the statement from `query` to the node, and then builds the command from its output. The node therefore receives an
+--- ordinary command, which can be retried in another session.
+local M = {}
+
+-- The argument types whose values never start with $. Only these are replaced in lines from -c or from a pipe, because
+-- a program may pass such text as data.
+local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
+
+--- Returns the Lua expression of an argument such as `$a.b[1]` or `$(1 + 2)`, and the variable that it starts with.
+local function expression_of(text)
+    if text:find "^%$%b()$" then return text:sub(2) end
+    local variable, path = text:match "^%$([%a_][%w_]*)(.*)$"
+    if variable and path:gsub("%.[%a_][%w_]*", ""):gsub("%[%d+%]", "") == "" and load("return " .. text:sub(2)) then
+        return text:sub(2), variable
+    end
+end
+
+--- Returns the words that are expressions.
+local function expressions(words, typed)
+    local found = {}
+    for _, word in ipairs(words) do
+        word.expression, word.variable = expression_of(word.source)
+        if word.expression and (typed or word.argument and NEVER_TEXT[word.argument.type]) then
+            found[#found + 1] = word
+        end
+    end
+    return found
+end
+
+--- Returns a Lua statement that prints a JSON list with one entry for each expression, or nil if there are none. The
+--- entry is `{value}`, or false if the session has no such variable.
+---@param words LineWord[]
+---@param typed boolean whether a person typed the line
+---@return string?
+function M.query(words, typed)
+    local entries = {}
+    for i, word in ipairs(expressions(words, typed)) do
+        local is_optional = word.variable and not word.variable:find "^_%d?$"
+        entries[i] = (is_optional and ("rawget(_ENV, %q) ~= nil and "):format(word.variable) or "")
+            .. ("{ value = %s }"):format(word.expression)
+    end
+    return entries[1] and ("do print(json.encode { %s }) end"):format(table.concat(entries, ", "))
+end
+
+local function quoted(text) return '"' .. text:gsub('["\\]', "\\%0") .. '"' end
+
+--- Returns the text of one argument, or nil. An order or a place stands for its ID or label.
+local function argument_text(value, argument)
+    if type(value) ~= "table" then return tostring(value) end
+    if argument.type == "seat" and value.area then return ("%s*%d"):format(value.area, value.count or 1) end
+    local id = value[argument.type]
+    return type(id) == "string" and id or nil
+end
+
+--- Returns the quoted arguments for a value, or nil and the reason why it cannot be used.
+local function arguments_of(value, argument, encode)
+    if value == nil then return nil, "is nil" end
+    local takes_json = argument.type == "json" or argument.type == "string" and not argument.many
+    if type(value) == "table" and takes_json then return quoted(encode(value)) end
+    local is_list = type(value) == "table" and argument.many and value[1] ~= nil
+    local texts = {}
+    for i, item in ipairs(is_list and value or { value }) do
+        local text = argument_text(item, argument)
+        if not text then return nil, "is a table, which this argument does not accept" end
+        if text:find "^%-%-" then return nil, "starts with --, so it would be read as an option" end
+        texts[i] = quoted(text)
+    end
+    return table.concat(texts, argument.option and " --" .. argument.name .. " " or " ")
+end
+
+--- Returns the line with its expressions replaced, or nil and an error message.
+---@param line string
+---@param words LineWord[]
+---@param typed boolean
+---@param results table[] the decoded output of the statement from M.query
+---@param encode fun(value: table): string encodes JSON
+---@return string? line, string? message
+function M.replace(line, words, typed, results, encode)
+    local parts, at = {}, 1
+    for i, word in ipairs(expressions(words, typed)) do
+        if results[i] ~= false then
+            local text, problem = arguments_of(results[i].value, word.argument or {}, encode)
+            if not text then return nil, ("`%s` %s"):format(word.source, problem) end
+            parts[#parts + 1] = line:sub(at, word.from - 1) .. text
+            at = word.from + #word.source
+        end
+    end
+    return table.concat(parts) .. line:sub(at)
+end
+
+return M
