@@ -29,6 +29,8 @@
 /* The node's status for an incomplete statement. It is unrelated to EXIT_USAGE. */
 #define STATUS_INCOMPLETE 2
 
+/* Prints a statement's output. A message of the kind "exit" ends the console with that status
+ * instead. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct console *c = arg;
@@ -40,6 +42,7 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     render_frame(c->render, kind, text, columns);
 }
 
+/* Tells the user that the node has not yet responded to Ctrl-C. */
 static void explain_waiting(void *arg, unsigned n)
 {
     const struct console *c = arg;
@@ -143,6 +146,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     return done;
 }
 
+/* Prints that the running statement was interrupted, with `why` as the text if it is given. */
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
@@ -153,6 +157,7 @@ static void report_interrupt(struct console *c, const char *why)
     buf_free(&text);
 }
 
+/* Records whether a statement failed, and prints its error if it has one. */
 static void report_result(struct console *c, int status, const struct error *e,
                           const struct buf *traceback)
 {
@@ -244,6 +249,8 @@ static void hint_at_shell(struct console *c, struct error *e)
     buf_free(&hint);
 }
 
+/* Runs the buffered statement, locally or on the node. An incomplete one stays buffered for the
+ * next line. */
 static void run_statement(struct console *c)
 {
     struct error e;
@@ -511,6 +518,7 @@ void console_feed(struct console *c, struct span line)
     buf_free(&rest);
 }
 
+/* Reports an error if the input has ended in the middle of a statement. */
 static void finish_input(struct console *c)
 {
     if (c->statement.len > 0) {
@@ -521,6 +529,7 @@ static void finish_input(struct console *c)
     }
 }
 
+/* Runs the statements that were given with -c, until one fails. */
 static void run_commands(struct console *c)
 {
     for (const char *const *line = c->o->commands; *line != NULL && !c->failed && !c->leave;
@@ -530,6 +539,7 @@ static void run_commands(struct console *c)
     }
 }
 
+/* Runs the lines of standard input, which is not a terminal. */
 static void run_pipe(struct console *c)
 {
     char *line = NULL;
@@ -546,6 +556,7 @@ static void run_pipe(struct console *c)
     finish_input(c);
 }
 
+/* Creates the renderer, connects to a node and installs the Ctrl-C handler. */
 static int open_console(struct console *c, struct error *e)
 {
     const struct console_options *o = c->o;

@@ -33,6 +33,7 @@ struct render {
 
 static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
 
+/* A package.preload loader that runs the embedded Lua file in its upvalue. */
 static int load_embedded(lua_State *L)
 {
     const struct embed_file *file = lua_touserdata(L, lua_upvalueindex(1));
@@ -44,6 +45,7 @@ static int load_embedded(lua_State *L)
     return 1;
 }
 
+/* Loads a module, and stores it in the registry under its name. */
 static void store_module(lua_State *L, const char *name)
 {
     lua_getglobal(L, "require");
@@ -92,6 +94,7 @@ static void open_native(lua_State *L)
     lua_setfield(L, -2, "native");
 }
 
+/* Opens the standard libraries and loads the console's Lua modules. It runs in a protected call. */
 static int open_state(lua_State *L)
 {
     luaL_openlibs(L);
@@ -172,6 +175,7 @@ void render_paged(struct render *r, bool paged) { r->paged = paged && r->tty; }
 
 bool render_on_terminal(const struct render *r) { return r->tty; }
 
+/* Gets the terminal's size, or 80 by 24 if it is unknown. */
 static void terminal_size(const struct render *r, int *width, int *height)
 {
     struct winsize size;
@@ -245,6 +249,7 @@ static int render_protected(lua_State *L)
     return 2;
 }
 
+/* Erases the progress line, if one is shown. */
 static void end_progress(struct render *r)
 {
     if (r->progress) {
@@ -298,6 +303,7 @@ void render_print(struct render *r, struct span json, struct span columns)
     print_job(r, &job, "\n");
 }
 
+/* Resets the streaming output for a new statement. It runs in a protected call. */
 static int begin_protected(lua_State *L)
 {
     lua_getfield(L, LUA_REGISTRYINDEX, "console.live_output");
@@ -352,6 +358,7 @@ void render_frame(struct render *r, struct span kind, struct span text, struct s
     }
 }
 
+/* Returns the number of code points in UTF-8 text. */
 static int utf8_length(const char *text, size_t len)
 {
     int n = 0;
@@ -411,6 +418,8 @@ struct line_help_call {
     bool found;
 };
 
+/* Makes the call that argument 1 describes, and copies its two results. It runs in a protected
+ * call. */
 static int line_help_protected(lua_State *L)
 {
     struct line_help_call *a = lua_touserdata(L, 1);
@@ -437,6 +446,8 @@ static int line_help_protected(lua_State *L)
     return 0;
 }
 
+/* Calls a function of lua/console/line_help.lua. Returns false if it fails, or if its first result
+ * is nil or false. */
 static bool call_line_help(struct render *r, struct line_help_call *a)
 {
     for (int i = 0; i < 2; i++) {

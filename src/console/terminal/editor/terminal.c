@@ -44,6 +44,8 @@ static void put_typed_text(struct terminal *t, struct buf *out)
     buf_put(out, li->buffer, (size_t)(li->cursor - li->buffer));
 }
 
+/* Handles the Tab key: asks the node for completions, and inserts the completion or lists the
+ * candidates. */
 static unsigned char on_tab(EditLine *el, int key)
 {
     struct terminal *t = terminal_of(el);
@@ -126,6 +128,8 @@ static void add_to_history(void *arg, const char *statement)
     (void)history(t->history_list, &event, H_ENTER, statement);
 }
 
+/* Adds a statement to the history, and to the history file if it may be stored there. A leading
+ * space keeps it out of both. */
 static void remember_statement(struct terminal *t, struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -264,6 +268,7 @@ static bool run_edit_line(struct terminal *t, struct span line)
     return is_edit;
 }
 
+/* Initializes libedit with the history, the prompts and the key bindings. */
 static void open_editor(struct terminal *t)
 {
     HistEvent event;
