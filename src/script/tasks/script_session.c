@@ -23,6 +23,7 @@ void push_script_globals(lua_State *L)
     lua_setmetatable(L, -2);
 }
 
+/* Creates the private globals of the session in argument 1. It runs in a protected call. */
 static int make_env(lua_State *L)
 {
     struct session *x = lua_touserdata(L, 1);
@@ -261,6 +262,7 @@ static int remember_value(lua_State *L)
     return 0;
 }
 
+/* Pushes remember_value() as a closure over the session's globals. */
 static void push_remember(lua_State *L, const struct session *x)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, x->env);
@@ -276,6 +278,8 @@ static bool is_incomplete_syntax(lua_State *L)
     return text != NULL && len >= 5 && strcmp(text + len - 5, "<eof>") == 0;
 }
 
+/* Compiles `prefix` followed by `text` as the chunk `name`. Pushes the function or an error
+ * message, and returns the Lua status. */
 static int compile_text(lua_State *L, const char *prefix, struct span text, const char *name)
 {
     lua_pushstring(L, name);
@@ -328,6 +332,7 @@ static void push_statement(lua_State *L, struct build *b)
     (void)lua_error(L);
 }
 
+/* Pushes new globals for a client's script, with its name and arguments in `arg`. */
 static void push_script_env(lua_State *L, const struct build *b)
 {
     push_script_globals(L); /* A script does not share the session's globals. */
@@ -451,6 +456,8 @@ static void suggest_command(const struct build *b, struct error *e)
     }
 }
 
+/* Compiles a statement and starts its task. If it is invalid or incomplete, the returned task
+ * reports that instead. */
 static struct task *start_statement(struct build *b)
 {
     lua_State *L = b->t->vm->sandbox.L;
@@ -482,6 +489,8 @@ struct task *scripts_line(struct session *x, struct span line, const struct task
     return scripts_statement(x, line, span_make("", 0), false, on, arg);
 }
 
+/* Returns true if one of the `words` consecutive NUL-terminated arguments at `word` is the option
+ * --request. */
 static bool has_request(const char *word, int words)
 {
     for (int i = 0; i < words && strcmp(word, "--") != 0; i++, word += strlen(word) + 1) {
