@@ -310,6 +310,7 @@ set(SLOW_TESTS test_bootstrap test_store_size
     spec/functional/http_openapi spec/functional/http_rolling spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/quorum spec/functional/webhooks_failover
     spec/functional/webhooks_manual spec/functional/jobs_failover
+    spec/page/plugin_parts
     spec/functional/payment_proof spec/functional/payment_sdks
     spec/page/embed spec/page/large spec/page/proxy spec/page/staff_views spec/page/views)
 

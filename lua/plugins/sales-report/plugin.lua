@@ -54,7 +54,7 @@ end
 return plugin {
     name = "sales-report", version = "1.0", summary = "Shows the sales of each event in the box office",
     settings = { days = { "int", default = 30, min = 0, max = 3660, help = "how many days the report looks back" } },
-    needs = { commands = { "usher:sales", "event" } },
+    needs = { commands = { "usher:sales", "usher:lookup-orders", "event" } }, -- `sales` calls `lookup-orders`.
     routes = { { "GET", "/", access = "operator", run = show } },
     page = { menu = { { "Sales", "/" } } },
 }
