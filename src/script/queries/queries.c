@@ -2,7 +2,8 @@
  *
  * A booking only marks its order as changed. A timer updates the derived data in short slices,
  * which follow each other closely while the node is idle, and take about 1% of the time while it is
- * writing. Results never depend on how far that work has got. */
+ * writing. During a burst of bookings the slices could not keep up anyway, so they are postponed.
+ * Results never depend on how far that work has got. */
 #include "script/queries/queries.h"
 
 #include <string.h>
@@ -11,12 +12,15 @@
 #include "script/queries/ledger_totals.h"
 #include "script/queries/search_index.h"
 #include "script/tasks/task.h"
+#include "store/ledger/ledger.h"
 #include "store/records/orders/order_slots.h"
 
-#define SLICE_NS       (1000ull * 1000)
-#define BUSY_SLICE_NS  (200ull * 1000)
-#define BUSY_PAUSE_MS  20
-#define ROWS_PER_SLICE 500 /* The number of a report's rows that one slice converts to Lua. */
+#define SLICE_NS             (1000ull * 1000)
+#define BUSY_SLICE_NS        (200ull * 1000)
+#define BUSY_PAUSE_MS        20
+#define BURST_PAUSE_MS       100
+#define BURST_ENTRIES_PER_MS 5   /* More ledger entries than the busy slices can process. */
+#define ROWS_PER_SLICE       500 /* The number of a report's rows that one slice converts to Lua. */
 
 struct queries {
     struct scripts *scripts;
@@ -26,6 +30,8 @@ struct queries {
     bool catching_up;   /* The timer is running. */
     uint64_t log_index; /* The store's log index at the previous background slice. */
     uint64_t slice_end_ns;
+    uint64_t checked_ms; /* The monotonic time of the previous check for a burst. */
+    uint32_t entries;    /* The number of ledger entries at that time. */
 };
 
 static bool is_slice_over(void *arg)
@@ -44,6 +50,17 @@ static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
 
 /* ---- Work in the background ---- */
 
+/* Returns whether the ledger has grown too fast for the busy slices since the previous call. */
+static bool is_burst(struct queries *q, const struct store *store)
+{
+    struct env *env = q->scripts->env;
+    uint64_t now_ms = env->ops->mono_ms(env), elapsed_ms = now_ms - q->checked_ms;
+    uint64_t limit = q->entries + BURST_ENTRIES_PER_MS * (elapsed_ms + 1);
+    q->checked_ms = now_ms;
+    q->entries = ledger_count(store);
+    return q->entries > limit;
+}
+
 /* Updates the ledger's summaries and then the search index, and schedules the next slice if work
  * is left. */
 static void update_one_slice(void *arg)
@@ -55,6 +72,11 @@ static void update_one_slice(void *arg)
         return;
     }
     struct store *store = cluster_store(s->cluster);
+    if (is_burst(q, store)) {
+        q->catching_up = true;
+        s->env->ops->timer_start(q->timer, BURST_PAUSE_MS);
+        return;
+    }
     bool busy = store_index(store) != q->log_index, done;
     struct work_slice slice = begin_slice(q, busy ? BUSY_SLICE_NS : SLICE_NS);
     struct error e;
