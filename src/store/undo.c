@@ -106,6 +106,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
             kv_link(s, from != NULL ? from : to, to != NULL);
         }
         break;
+    case UNDO_KV_PATCH: kv_patch(s, u->old.p, u->word, u->new.u); break;
     case UNDO_RECORD:
         if (from != NULL) {
             blob_link(s, from, false);
@@ -152,6 +153,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
             results_free_dropped(s);
         }
         break;
+    case UNDO_KV_PATCH:
     case UNDO_RESULT:
     case UNDO_LEDGER:
     case UNDO_SEAT:
@@ -180,6 +182,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
         break;
     }
     case UNDO_KV: snapshot_before_kv(s, u->old.p, u->new.p); break;
+    case UNDO_KV_PATCH: snapshot_before_kv(s, u->old.p, NULL); break;
     case UNDO_CHART:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:

@@ -13,6 +13,9 @@ enum undo_kind {
     UNDO_TOUCH,    /* An event's `index` or `sold` field changed. */
     UNDO_CHART,    /* A chart was added, removed or replaced. */
     UNDO_KV,
+    /* The value of the key `old` changed in place: the eight bytes at offset `word` were XORed with
+     * `new`. */
+    UNDO_KV_PATCH,
     UNDO_RESULT,      /* A result was added. */
     UNDO_RESULT_DROP, /* The `word` oldest results were dropped. */
     UNDO_NAME,        /* A name was interned. */

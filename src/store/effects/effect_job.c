@@ -30,6 +30,36 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
     q->bytes += (uint64_t)sign * (job->data.len + job->key.len);
 }
 
+/* Sets an owner's entry to `value`. Most changes alter only two nearby bytes of the counts. Those
+ * are made in place, which saves every job an allocation and a search of the tree. */
+static int set_counts(struct store *s, struct kv_node *old, struct span key, struct span value,
+                      struct error *e)
+{
+    uint64_t before, after;
+    if (old == NULL || old->value_len != value.len || value.len < sizeof before) {
+        return change_kv(s, old, key, value, e);
+    }
+    const char *stored = old->text + key.len;
+    size_t start = 0;
+    while (start + sizeof before < value.len && stored[start] == value.data[start]) {
+        start++;
+    }
+    size_t end = start + sizeof before;
+    if (end < value.len && memcmp(stored + end, value.data + end, value.len - end) != 0) {
+        return change_kv(s, old, key, value, e);
+    }
+    if (!undo_reserve(s, 1)) {
+        return no_memory(e);
+    }
+    memcpy(&before, stored + start, sizeof before);
+    memcpy(&after, value.data + start, sizeof after);
+    apply_change(s, (struct undo){ .kind = UNDO_KV_PATCH,
+                                   .word = (uint32_t)start,
+                                   .old.p = old,
+                                   .new.u = before ^ after });
+    return 0;
+}
+
 /* Adds the counts in `change` to its queue in the owner's entry, and drops a queue that is empty.
  * `old` is the node of that entry's key, or NULL. */
 static int change_counts(struct store *s, struct span key, struct kv_node *old,
@@ -57,7 +87,7 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
     if ((sum.counts[JOB_WAITING] | sum.counts[JOB_FAILING] | sum.counts[JOB_DEAD]) != 0) {
         job_queue_put(&value, &sum);
     }
-    return change_kv(s, old, key, buf_span(&value), e);
+    return set_counts(s, old, key, buf_span(&value), e);
 }
 
 /* Writes a job's entries, and adds it to `change`. */

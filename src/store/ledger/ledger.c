@@ -111,6 +111,9 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     }
     memcpy(page->data + start, bytes.data, bytes.len);
     page->end[position] = start + (uint32_t)bytes.len;
+    /* Unused memory is never in the cache, so load it before the next entries are written. */
+    __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 128), 1);
+    __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 192), 1);
     s->ledger.staged = entry->serial;
     s->ledger.staged_account = entry->account;
     page->earliest_ms = entry->time_ms < page->earliest_ms ? entry->time_ms : page->earliest_ms;

@@ -1,5 +1,5 @@
-/* Stores the policy's key-value data, sorted bytewise by key. Nodes are immutable: setting a key
- * replaces its node, and undo puts the old node back. */
+/* Stores the policy's key-value data, sorted bytewise by key. Setting a key replaces its node, and
+ * undo puts the old node back. Only the counts of jobs change in place, with kv_patch(). */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -48,6 +48,18 @@ void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
     tree_replace(&s->kv, &from->node, &to->node);
     s->sum += kv_hash(to) - kv_hash(from);
     s->kv_newest = to;
+}
+
+void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask)
+{
+    char *at = n->text + n->node.key.len + offset;
+    uint64_t word;
+    s->sum -= kv_hash(n);
+    memcpy(&word, at, sizeof word);
+    word ^= mask;
+    memcpy(at, &word, sizeof word);
+    s->sum += kv_hash(n);
+    s->kv_newest = n;
 }
 
 void kv_free(struct store *s, struct kv_node *n)

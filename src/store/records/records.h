@@ -121,6 +121,8 @@ void chart_cell_unref(struct store *s, struct chart_cell *c);
 struct kv_node *kv_make(struct store *s, struct span key, struct span value);
 void kv_link(struct store *s, struct kv_node *n, bool present);
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to); /* Same key. */
+/* XORs the eight bytes at `offset` in the node's value with `mask`. A second call reverts it. */
+void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask);
 struct kv_node *kv_find(const struct store *s, struct span key); /* NULL if there is none. */
 void kv_free(struct store *s, struct kv_node *n);
 

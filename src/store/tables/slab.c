@@ -19,6 +19,8 @@
 #define SLAB_DIRECT 0
 #endif
 
+#define CACHE_LINE_BYTES 64
+
 #define CHUNK_MIN 1024
 #define CHUNK_MAX (32 * 1024)
 
@@ -79,6 +81,10 @@ void *slab_alloc(struct slab *m, size_t bytes)
     p = m->bump[class];
     m->bump[class] += size;
     m->bump_left[class] -= (uint32_t)size;
+    /* Unused memory is never in the cache, so load the next block before it is written. */
+    for (size_t at = 0; at < size; at += CACHE_LINE_BYTES) {
+        __builtin_prefetch((const void *)((uintptr_t)p + 2 * size - 1 - at), 1);
+    }
     return p;
 }
 

@@ -31,7 +31,15 @@ int span_compare(struct span a, struct span b)
             return (x > y) - (x < y);
         }
     }
-    int c = at == n ? 0 : memcmp(a.data + at, b.data + at, n - at);
+    int c = 0;
+    if (at > 0) {
+        /* The last eight bytes overlap bytes that are already known to be equal. */
+        uint64_t x = load_big_endian(a.data + n - sizeof x),
+                 y = load_big_endian(b.data + n - sizeof y);
+        c = (x > y) - (x < y);
+    } else if (n > 0) {
+        c = memcmp(a.data, b.data, n);
+    }
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 

@@ -2,6 +2,8 @@
  * fail. */
 #include "kit.h"
 
+#include "store/jobs.h"
+
 /* A rejected effect changes nothing, keeps the transaction's earlier effects, and is not added to
  * its encoded effects. */
 static void test_rejected_effect_keeps_transaction(void **state)
@@ -378,6 +380,79 @@ static void test_undo_does_not_allocate(void **state)
     buf_free(&chart);
 }
 
+/* Adds a job to the queue "policy/NAME" in a group that stays in flight. */
+static void add_job(struct kit *k, const char *name)
+{
+    char id[JOB_ID_BYTES];
+    kit_group(k);
+    job_id_make(T0, k->index, 0, id);
+    const struct effect f = { .kind = EFFECT_JOB,
+                              .id = { id, sizeof id },
+                              .id2 = sp("policy"),
+                              .id3 = sp(name),
+                              .text = sp("[1,2,3]") };
+    assert_int_equal(store_do(k->s, &f, &k->e), 0);
+    store_tx_end(k->s);
+    store_group_seal(k->s);
+}
+
+/* Adds a queue's waiting jobs to the total at `arg`, and checks its size in bytes. */
+static bool count_waiting(void *arg, const struct job_queue *q)
+{
+    assert_int_equal(q->bytes, 7 * q->counts[JOB_WAITING]);
+    *(uint64_t *)arg += q->counts[JOB_WAITING];
+    return true;
+}
+
+static uint64_t waiting_jobs(const struct store *s)
+{
+    uint64_t total = 0;
+    jobs_each_queue(s, SPAN_EMPTY, count_waiting, &total);
+    return total;
+}
+
+/* Finishes a snapshot and returns the store that it contains. */
+static struct store *load_snapshot(struct kit *k, struct snapshot *snapshot)
+{
+    struct buf bytes = BUF_INIT;
+    struct store *loaded;
+    for (bool done = false; !done;) {
+        assert_int_equal(store_snapshot_next(snapshot, 4096, &bytes, &done, &k->e), 0);
+    }
+    store_snapshot_end(snapshot);
+    struct store_loader *loader = store_load_begin();
+    assert_int_equal(store_load_feed(loader, bytes.data, bytes.len, &k->e), 0);
+    assert_int_equal(store_load_end(loader, &loaded, &k->e), 0);
+    buf_free(&bytes);
+    return loaded;
+}
+
+/* The counts of jobs change in place. Undo restores them, and a snapshot has the committed ones,
+ * whether a job is added before or after it begins. */
+static void test_job_counts_survive_undo_and_snapshots(void **state)
+{
+    struct kit *k = *state;
+    for (uint64_t committed = 0; committed < 200; committed++) {
+        const char *name = committed % 50 == 49 ? "mail" : "remind";
+        uint64_t digest = store_digest(k->s), early = committed % 3;
+        struct snapshot *snapshot;
+        for (uint64_t i = 0; i < early; i++) {
+            add_job(k, name);
+        }
+        assert_int_equal(store_snapshot_begin(k->s, &snapshot, &k->e), 0);
+        add_job(k, name);
+        assert_int_equal(waiting_jobs(k->s), committed + early + 1);
+        assert_int_equal(store_check(k->s, &k->e), 0);
+        struct store *loaded = load_snapshot(k, snapshot);
+        assert_int_equal(waiting_jobs(loaded), committed);
+        store_free(loaded);
+        store_undo_all(k->s);
+        assert_true(store_digest(k->s) == digest);
+        add_job(k, name);
+        store_group_commit(k->s);
+    }
+}
+
 /* store_new() handles a failure of each of its allocations. */
 static void test_new_without_memory(void **state)
 {
@@ -395,10 +470,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
-        T(test_rejected_effect_keeps_transaction), T(test_undo_to_savepoint),
-        T(test_undone_numbers_are_reused),         T(test_reports_changes_of_oldest_group),
-        T(test_diverged_store_rejects_entry),      T(test_effects_survive_allocation_failures),
-        T(test_session_can_be_rewound_and_undone), T(test_undo_does_not_allocate),
+        T(test_rejected_effect_keeps_transaction),
+        T(test_undo_to_savepoint),
+        T(test_undone_numbers_are_reused),
+        T(test_reports_changes_of_oldest_group),
+        T(test_diverged_store_rejects_entry),
+        T(test_effects_survive_allocation_failures),
+        T(test_session_can_be_rewound_and_undone),
+        T(test_undo_does_not_allocate),
+        T(test_job_counts_survive_undo_and_snapshots),
         cmocka_unit_test(test_new_without_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
