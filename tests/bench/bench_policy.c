@@ -11,6 +11,7 @@
 
 #include "base/ticket_cipher.h"
 #include "policy/policy.h"
+#include "store/effects/effect.h"
 
 #define BATCH 64
 
@@ -215,6 +216,50 @@ static void bookings(struct bench *b, const char *what, const char *between, int
     report(what, us, batches * BATCH);
 }
 
+/* Measures how a follower applies bookings of two seats. Each batch is evaluated into a log entry,
+ * undone, and then applied from that entry. */
+static void replicated_bookings(struct bench *b, const char *what, int batches)
+{
+    static struct batch batch;
+    struct buf entry = BUF_INIT;
+    struct error e = { 0 };
+    char line[200];
+    double us = 0;
+    for (int k = 0; k < batches; k++) {
+        next_group(b);
+        buf_clear(&entry);
+        store_group_cancel(b->store);
+        entry_begin(&entry, b->now_ms, store_digest(b->store), LEVEL_ORDERS_AND_PLUGINS);
+        store_group_begin(b->store, b->now_ms, b->index);
+        for (int i = 0; i < BATCH; i++) {
+            int seat = 1 + i % 50 * 2, row = k % 90 * 2 + i / 50;
+            (void)snprintf(line, sizeof(line), "book big cust%d R%d-%d R%d-%d", k * BATCH + i, row,
+                           seat, row, seat + 1);
+            parse(b, line, &batch.calls[i]);
+            evaluate(b, &batch.calls[i]);
+            if (b->answer.code != 0) {
+                die(line, &b->answer.error);
+            }
+            (void)snprintf(batch.order[i], sizeof batch.order[i], "%.*s", (int)b->answer.order.len,
+                           (const char *)b->answer.order.data);
+            entry_add(&entry, &(struct entry_tx){ .command = span_of("book"),
+                                                  .effects = store_tx_effects(b->store) });
+        }
+        entry_end(&entry, BATCH);
+        store_group_cancel(b->store);
+        b->open = false;
+        double start = now_us();
+        if (entry_apply(b->store, entry.data, entry.len, b->index, &e) != 0) {
+            die(what, &e);
+        }
+        store_group_commit(b->store);
+        us += now_us() - start;
+        cancel_batch(b, &batch);
+    }
+    buf_free(&entry);
+    report(what, us, batches * BATCH);
+}
+
 static void refusals(struct bench *b, const char *what, int batches)
 {
     static struct batch batch;
@@ -285,6 +330,7 @@ int main(int argc, char **argv)
         if (only_book) {
             continue;
         }
+        replicated_bookings(&b, "book, 2 seats, applied by a follower", 100);
         bookings(&b, "book, 2 seats as a range: the command's Lua runs", "..", 100);
         refusals(&b, "book refused: TAKEN, with an alternative", 10);
         best(&b, "best 4, 20,000 seats half sold", "best half ann 4 --book", 2000);
@@ -303,6 +349,11 @@ int main(int argc, char **argv)
                  "rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 }, "
                  "charges = { { text = 'Fee', per = 'ticket', price = 150 } } }");
         bookings(&b, "book, 2 seats, limit, price and fee", " ", 60);
+        replicated_bookings(&b, "book, 2 seats, price and fee, applied by a follower", 30);
+        load(&b, "return policy { name = 'jobs', hooks = { take = function(tx, order) "
+                 "tx:enqueue('remind', { order = order.id }, { delay = '1h' }) end } }");
+        bookings(&b, "book, 2 seats, a hook enqueues a job", " ", 60);
+        replicated_bookings(&b, "book, 2 seats and a job, applied by a follower", 30);
         load(&b, "return policy { name = 'plain' }");
     }
     policy_response_free(&b.answer);
