@@ -311,7 +311,7 @@ set(SLOW_TESTS test_bootstrap test_store_size
     spec/functional/outgoing_faults spec/functional/quorum spec/functional/webhooks_failover
     spec/functional/webhooks_manual spec/functional/jobs_failover
     spec/page/plugin_parts
-    spec/functional/payment_proof spec/functional/payment_sdks
+    spec/functional/payment_proof spec/functional/payment_sdks spec/page/paying spec/page/paid_ticket
     spec/page/embed spec/page/large spec/page/proxy spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)
