@@ -41,6 +41,7 @@ static bool is_slice_over(void *arg)
     return env->ops->mono_ns(env) >= q->slice_end_ns;
 }
 
+/* Starts a time slice of `length_ns`, and returns the callback that tells the work when to stop. */
 static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
 {
     struct env *env = q->scripts->env;
@@ -123,6 +124,7 @@ void queries_free(struct queries *q)
 
 /* ---- Helpers for the Lua functions ---- */
 
+/* Pushes nil, the error's message and its code, and returns their number. */
 static int push_failure(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -178,6 +180,7 @@ static int search_one_slice(lua_State *L, int status, lua_KContext context)
     return done ? push_hits(L, store, run) : await_next_iteration(L, 0, search_one_slice);
 }
 
+/* The __gc metamethod of a running search. */
 static int free_search(lua_State *L)
 {
     struct search_run *run = lua_touserdata(L, 1);
@@ -260,6 +263,8 @@ static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
     return 1;
 }
 
+/* Computes a report for one time slice, and yields until the next event loop iteration if it is not
+ * finished. */
 static int report_one_slice(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -279,6 +284,7 @@ static int report_one_slice(lua_State *L, int status, lua_KContext context)
     return convert_one_slice(L, LUA_OK, 0);
 }
 
+/* The __gc metamethod of a running report. */
 static int free_report(lua_State *L)
 {
     struct report_run *run = lua_touserdata(L, 1);
