@@ -139,7 +139,7 @@ end
 
 --- Replaces the `counts` column with one column for each seat status. Returns the rows and the columns.
 --- The new columns replace the `counts` column if `in_place` is set, and are appended otherwise.
-local function flat(rows, columns, in_place)
+local function expand_counts(rows, columns, in_place)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end
     if not at then return rows, columns end
@@ -161,7 +161,7 @@ local function flat(rows, columns, in_place)
 end
 
 M.is_list, M.sorted_keys, M.cell, M.columns_of, M.rest_of = is_list, sorted_keys, cell, columns_of, rest_of
-M.with_event, M.flat, M.beside_orders, M.COUNTS = with_event, flat, beside_orders, COUNTS
+M.with_event, M.expand_counts, M.beside_orders, M.COUNTS = with_event, expand_counts, beside_orders, COUNTS
 
 --- Returns whether the value is a response of `prices`.
 function M.is_price_list(value)

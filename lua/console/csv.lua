@@ -137,7 +137,7 @@ local function as_csv(context, value, columns, header)
     end
     rows = answer_rows.with_event(rows)
     local is_fixed = always ~= nil and #(columns or {}) == 0
-    rows, columns = answer_rows.flat(rows, columns_of(rows, columns, always), is_fixed)
+    rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, always), is_fixed)
     local function line(get)
         local parts = {}
         for j, name in ipairs(columns) do parts[j] = csv_cell(get(name)) end

@@ -12,7 +12,8 @@ M.FORMATS = { "table", "json", "lua", "csv" }
 local width_of, pad = width.of, width.pad
 local is_list, sorted_keys, cell, columns_of = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,
     answer_rows.columns_of
-local with_event, flat, beside_orders = answer_rows.with_event, answer_rows.flat, answer_rows.beside_orders
+local with_event, beside_orders = answer_rows.with_event, answer_rows.beside_orders
+local expand_counts = answer_rows.expand_counts
 local COUNTS = answer_rows.COUNTS
 
 -- A value moves below its name if it would have fewer columns than this beside it.
@@ -300,7 +301,7 @@ local function list_table(context, rows, columns)
     rows, rest = answer_rows.rest_of(rows)
     rows = with_event(rows)
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
-    rows, columns = flat(rows, without_plain_payments(rows, columns_of(rows, columns), columns))
+    rows, columns = expand_counts(rows, without_plain_payments(rows, columns_of(rows, columns), columns))
     if not context.piped then
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
