@@ -407,9 +407,9 @@ function Tx:extend(order, until_ms, options) end
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
----@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean } `refund_fees` also refunds the
---- non-refundable charges. `owed` records the refund as owed even if the order was paid elsewhere. With `force`, a hook
---- cannot reject the change.
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also
+--- refunds the non-refundable charges. `owed` records the refund as owed even if the order was paid elsewhere. With
+--- `force`, a hook cannot reject the change. `keep` withholds up to this amount of a booking's refund, such as a fee.
 ---@return Order order The order after the change.
 function Tx:finish(order, how, seats, options) end
 
@@ -428,6 +428,13 @@ function Tx:pay(order, payment) end
 ---@return Order|nil order The order after the refund, or nil if it has been deleted.
 ---@return LedgerEntry entry The last entry that was written.
 function Tx:refund(order, options) end
+
+--- Gives up money that the order's cancellations have kept. It is then owed as a refund. It needs feature level 3.
+---@param order Order The order, which may have any status.
+---@param amount integer The most to give up.
+---@param to? Order Another order, whose balance the money pays before anything is refunded.
+---@return integer waived The amount that was given up.
+function Tx:waive(order, amount, to) end
 
 --- Returns an order's ledger entries, oldest first.
 ---@param order Order|string The order, or the ID of an order that has been deleted.
@@ -525,6 +532,12 @@ function Tx:ticket(code) end
 ---@param order Order The order.
 ---@return Order order The same order.
 function Tx:reissue(order) end
+
+--- Signs a key for the link `/orders/ID#KEY`, with which any browser can act as a guest of the shop. The key does not
+--- expire, so send it only to that guest.
+---@param customer string The guest's customer ID.
+---@return string|nil key The key, or nil if the customer is not a guest or the cluster is below feature level 3.
+function Tx:guest_key(customer) end
 
 --- Withdraws seats from sale.
 ---@param seats SeatLike[] The seats to block.

@@ -19,6 +19,7 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 ---@field standing boolean
 ---@field type? string
 ---@field amount integer What the seller would have been refunded for cancelling without a fee.
+---@field price integer That amount and the non-refundable charges. A returned ticket costs this.
 ---@field ends_at integer
 ---@field buyer? string The order that has booked the ticket and has not paid yet.
 
@@ -65,16 +66,16 @@ end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket without refunding it, and returns the amount that the refund would have had.
+--- Cancels one ticket without refunding it, and returns the offer's `amount` and `price`.
 local function cancel_and_keep(tx, order, ticket)
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
-    local paid, amount = order.paid, 0
+    local paid, price, amount = order.paid, order.price, 0
     tx:attempt(function() -- A cancellation that is undone shows the amount, after all charges and discounts.
         amount = paid - tx:finish(order, "cancelled", seats).paid
         deny "undone"
     end)
     tx:finish(order, "cancelled", seats, { keep = amount, owed = true })
-    return amount
+    return amount, math.max(amount, price - (seats and order.price or 0))
 end
 
 --- Runs the command `offer-tickets`.
@@ -91,8 +92,9 @@ function M.offer(tx, req)
         for _ = 1, place.count do
             number = number + 1
             local key = ("%s%012d"):format(place_prefix(event, label), number)
+            local amount, price = cancel_and_keep(tx, order, terms.part_of(place, 1))
             tx:set(key, { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
-                type = place.type, amount = cancel_and_keep(tx, order, terms.part_of(place, 1)), ends_at = ends_at })
+                type = place.type, amount = amount, price = price, ends_at = ends_at })
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
@@ -176,10 +178,10 @@ local function return_ticket(tx, key, offer, event)
     tx:set_contact(order, seller.contact)
     tx:set_answers(order, seller.answers)
     tx:set("returning", order.id) -- This booking is not the purchase of someone else's offer.
-    tx:amend(order, { price = offer.amount })
+    tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
-    tx:waive(seller, offer.amount, order)
+    tx:waive(seller, offer.price, order)
 end
 
 --- Returns whether someone has the offered ticket and may still pay for it or give it up.

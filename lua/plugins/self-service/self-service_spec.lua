@@ -148,11 +148,11 @@ describe("reselling", function()
             ann:grants(("offer-tickets %s all"):format(order))
             house:grants(("book 1 bob %s --method card"):format(areas and "FLOOR*1" or "A1"))
             house:advance "8d"
-            assert.same({ "cancelled", 200, 0, 2500 }, money(house, order))
+            assert.same({ "cancelled", 100, 0, 2500 }, money(house, order))
             local returned = house:order("ann").order
-            assert.same({ "booked", 2500, 0, 0 }, money(house, returned))
+            assert.same({ "booked", 2600, 0, 0 }, money(house, returned))
             house:grants "cancel-orders 1"
-            assert.same({ "cancelled", 0, 0, 2500 }, money(house, returned))
+            assert.same({ "cancelled", 0, 0, 2600 }, money(house, returned))
         end)
     end
 
@@ -179,8 +179,8 @@ describe("reselling", function()
         house:advance "7m"
         assert.equal("held", house:status("A1", "1"))
         house:advance "10m"
-        assert.same({ "booked", 2700, 0, 0 }, money(house, order))
-        assert.same({ "booked", 2500, 0, 0 }, money(house, house:order("ann").order))
+        assert.same({ "booked", 2600, 0, 0 }, money(house, order))
+        assert.same({ "booked", 2600, 0, 0 }, money(house, house:order("ann").order))
     end)
 
     for _, line in ipairs { "block 1 A1", "book 1 bob A1 --unpaid", "cancel-orders 1" } do
