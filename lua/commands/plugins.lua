@@ -249,8 +249,9 @@ local function install(tx, req)
         end
         response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
         if not req.yes and not tx.dry_run then
-            reject("DENIED", ("the plugin %s %s: %s"):format(manifest.name, old and "now also asks to" or "asks to",
-                adds[1] and table.concat(adds, "; ") or "do nothing that needs a permission"),
+            local request = not adds[1] and "asks for no new permission, but installing it needs confirmation"
+                or (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ")
+            reject("DENIED", ("the plugin %s %s"):format(manifest.name, request),
                 "`plugin check` shows the full list; add --yes to install it")
         end
     end

@@ -167,7 +167,10 @@ describe("the examples of commands", function()
 
     it("come from the definitions that a node has", function()
         local actual = must "commands"
-        for i, definition in ipairs(definitions) do assert.same(actual[i], json.decode(json.encode(definition))) end
+        for i, definition in ipairs(definitions) do
+            actual[i].guest = nil -- The manual describes the shop's routes elsewhere.
+            assert.same(actual[i], json.decode(json.encode(definition)))
+        end
         assert.equal(#actual, #definitions)
     end)
 
@@ -242,7 +245,7 @@ describe("the examples of subcommands", function()
         end
 
         run("version", "config check", "config show", "config password", "tls ca", "plan check", "policy check",
-            "policy test", "demo")
+            "policy test", "plugin new", "plugin test", "plugin check", "demo")
         local node = start(line_of "node", dir, address)
         finally(function() node:kill() end)
         process.wait_for("the node serves", 30, function()
