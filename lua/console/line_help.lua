@@ -376,6 +376,7 @@ end
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
+    if words[1]:lower():find "install%-plugin$" then return nil end -- Its --yes is an option for the node.
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
     end
