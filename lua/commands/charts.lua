@@ -42,7 +42,7 @@ return {
         summary = "Add a seating chart",
         example = [[add-chart studio '[{"row":"A","seats":10},{"row":"B","seats":12}]']],
         description = [[Stores the seating chart of a venue, which any number of events can then use. To check a plan
-            without storing it, use `--dry-run` or `usher plan check FILE`. The response lists the reader's doubts in
+            without storing it, use `--dry-run` or `usher plan check FILE`. The response lists the reader's warnings in
             `notes`. Over HTTP and RESP, send a workbook as a base64 `data:` URL.]],
         args = {
             { "id", "string", help = "the new chart's ID" },

@@ -228,7 +228,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     return record
 end
 
---- Implements `install-plugin`, which checks a bundle and installs or upgrades the plugin. That needs --yes.
+--- Implements `install-plugin`, which checks a bundle, and installs or upgrades the plugin if --yes is given.
 local function install(tx, req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)

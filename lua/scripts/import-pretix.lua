@@ -38,7 +38,7 @@ end
 table.sort(names)
 print(("chart %s %s: %d seats in %d zones"):format(chart, made and "added" or "was there", total, #plan.zones))
 for _, name in ipairs(names) do print(("  %-20s %d"):format(name, seats[name])) end
-for _, note in ipairs(made and made.notes or {}) do print("doubt: " .. note) end
+for _, note in ipairs(made and made.notes or {}) do print("warning: " .. note) end
 
 if event then
     made, message, code, hint = usher.add_event { event, chart, currency = currency,

@@ -48,16 +48,16 @@ describe("usher plan", function()
         assert.truthy(lines:find("Stalls:\nA: 1-3, 5-6\nB: 1-1", 1, true), lines)
     end)
 
-    it("prints counts and doubts after a check, and the doubts after an import", function()
+    it("prints counts and warnings after a check, and the warnings after an import", function()
         local file = write("doubts.csv", "row,seat,colour\nA,1-2,red\nTotal,2,\n")
-        assert.matches("\n2 seats, 1 row, 1 section\nDoubts:\n%- line 3: .*total.*\n%- line 1: .*colour[^\n]*\n$",
+        assert.matches("\n2 seats, 1 row, 1 section\nWarnings:\n%- line 3: .*total.*\n%- line 1: .*colour[^\n]*\n$",
             (select(2, usher("plan", "check", file))))
-        assert.matches("\n6 seats, 2 rows, 1 section\nNo doubts.\n$",
+        assert.matches("\n6 seats, 2 rows, 1 section\nNo warnings.\n$",
             (select(2, usher("plan", "check", write("clean.txt", "A 1-3\nB 1-3")))))
         local _, out, err = usher("plan", "check", file, "-w", "json")
         assert.equal(2, require("cjson").decode(out).counts.free)
         assert.matches("line 3", err)
-        _, out, err = c:run("plan", "import", "doubts", file)
+        _, out, err = c:run("plan", "import", "warnings", file)
         assert.matches("\nnotes +line 3: [^\n]*total[^\n]*\n +line 1: ", out .. err)
     end)
 
@@ -85,7 +85,7 @@ describe("usher plan", function()
     it("reads the workbooks that openpyxl and odfpy write", function()
         for _, format in ipairs { "xlsx", "ods" } do
             local _, out, err = usher("plan", "check", "spec/data/plans/two-halls." .. format, "--hall", "Studio")
-            assert.matches("\n14 seats, 2 rows, 1 section\nNo doubts.\n$", out .. err)
+            assert.matches("\n14 seats, 2 rows, 1 section\nNo warnings.\n$", out .. err)
         end
     end)
 

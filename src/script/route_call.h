@@ -37,7 +37,7 @@ struct route_response {
     const char *type;    /* The content type, or NULL. */
     struct span headers; /* Validated lines that each end in CRLF. */
     struct span body;
-    bool streams;    /* The body follows through write(). */
+    bool streams;    /* If true, the body is sent later with write(). */
     bool sets_cache; /* `headers` contains Cache-Control. */
 };
 

@@ -70,7 +70,7 @@ return {
     {
         name = "plan check", since = "0.2.0", usage = "plan check FILE [--hall NAME] [--sheet NAME] [--columns ROLES]",
         description = "Reads a seating plan on your machine, draws it, and prints the number of seats, rows and "
-            .. "sections and a list of doubts. It needs no cluster.",
+            .. "sections and a list of warnings. It needs no cluster.",
         options = { PLAN, HALL, SHEET, COLUMNS },
         example = "usher plan check studio.txt",
     },

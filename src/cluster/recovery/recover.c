@@ -157,7 +157,8 @@ static void on_fatal(void *arg, const struct error *e)
     w->result->error = *e;
 }
 
-/* Records whether the old log was removed, and closes the journal. */
+/* Runs when the log has been restarted, which removes its old entries. It records the result and
+ * closes the journal. */
 static void on_restarted(void *arg, int status)
 {
     struct recover_write *w = arg;

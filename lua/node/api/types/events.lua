@@ -25,7 +25,7 @@ object("Event", "An event.", {
     { "seats?", "integer", "The number of numbered seats. Only from `event`." },
     { "categories?", "string[]", "The price categories. Only from `event`." },
     { "areas?", "Area[]", "The general admission areas. Only from `event`." },
-    { "notes?", "string[]", "Doubts about how the plan was read. Only from `add-event` with a plan." },
+    { "notes?", "string[]", "Warnings about how the plan was read. Only from `add-event` with a plan." },
     INDEX,
 })
 

@@ -165,7 +165,7 @@ static void put_doubts(struct buf *out, struct span response)
     } while (token != JSON_DONE && token != JSON_FAILED &&
              !(token == JSON_KEY && span_is(scan.text, "notes")));
     bool any = token == JSON_KEY && json_next(&scan) == JSON_LIST;
-    buf_put_str(out, any ? "Doubts:\n" : "No doubts.\n");
+    buf_put_str(out, any ? "Warnings:\n" : "No warnings.\n");
     while (any && json_next(&scan) == JSON_STRING) {
         buf_printf(out, "- %.*s\n", SPAN_ARG(scan.text));
     }
