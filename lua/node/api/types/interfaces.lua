@@ -125,7 +125,7 @@ object("ShopSettings", "The settings that the shop's page needs.", {
     { "name", "string|null", "The shop's name." },
     { "logo", "string|null", "The URL of its logo." },
     { "imprint", "string|null", "The URL of its legal notice." },
-    { "checkout", "string|null", "The URL at which buyers pay, or null if they pay at the door." },
+    { "checkout", "string|null", "The URL of the venue's own payment page, or null if it has none." },
     { "languages", "string[]", "The languages that the page offers." },
     { "time_zone", "string", "The time zone for events that do not name one." },
     { "staff", "string", "The path of the staff page." },

@@ -1,0 +1,73 @@
+/* Browser scenes for a shop with the plugins test-pay, mail and self-service. A seat costs €25. */
+"use strict";
+const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
+const { CONFIRMED, press, chooseSeat, enterDetails, payWith } = require("./paying.js");
+
+/** @typedef {import("playwright-core").Page} Page */
+
+exports.purchase = async (/** @type {any} */ { buyer, open }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, "/");
+    await page.getByRole("link", { name: "Hamlet" }).first().click();
+    await chooseSeat(page, "A1");
+    await page.getByText("We will send your tickets to this address.").waitFor();
+    await enterDetails(page);
+    await payWith(page, "€25.00", "Pay 25.00 EUR");
+    await page.getByText("You also get your tickets by email at ann@example.com.").waitFor();
+
+    /** @type {Page} */
+    const other = await buyer();
+    await open(other, "/");
+    await other.getByText("Send me my tickets again").press("Enter");
+    await other.getByRole("textbox", { name: "Email" }).fill("ann@example.com");
+    await other.keyboard.press("Enter");
+    await other.getByText("If we have tickets for ann@example.com").waitFor();
+    await inspect(other, "resend");
+};
+
+exports.wait = async (/** @type {any} */ { buyer, open }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, "/events/3");
+    await page.getByRole("textbox", { name: "Email" }).fill("bob");
+    await press(page, "Join the waiting list");
+    await page.getByText("Enter a valid email address").waitFor();
+    await inspect(page, "waiting");
+    await page.getByRole("textbox", { name: "Email" }).fill("bob@example.com");
+    await press(page, "Join the waiting list");
+    await page.getByText("We will email you when seats are reserved for you.").waitFor();
+};
+
+/** LINK is the link in the mail with the offer. */
+exports.accept = async (/** @type {any} */ { buyer, open }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, process.env.LINK);
+    assert.equal(await page.getByRole("textbox", { name: "Email" }).inputValue(), "bob@example.com");
+    await enterDetails(page);
+    await payWith(page, "€50.00", "Pay 50.00 EUR");
+    await page.getByText(CONFIRMED).waitFor();
+};
+
+exports.selfService = async (/** @type {any} */ { buyer, open }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, "/events/1");
+    await chooseSeat(page, "A5");
+    await enterDetails(page);
+    await payWith(page, "€25.00", "Pay 25.00 EUR");
+    await page.locator("summary", { hasText: "Change the date" }).press("Enter");
+    await page.getByRole("combobox", { name: "New date" }).selectOption("2");
+    await inspect(page, "self-service");
+    await press(page, "Change the date");
+    await page.getByText("Wednesday, 9 January 2030").waitFor();
+    await payWith(page, "€3.00", "Pay 3.00 EUR");
+
+    await page.locator("summary", { hasText: "Cancel tickets" }).click();
+    await page.getByRole("form", { name: "Cancel tickets" }).getByRole("combobox").selectOption({ index: 1 });
+    await press(page, "Cancel tickets");
+    await page.getByRole("heading", { name: "This order was cancelled" }).waitFor();
+    await page.getByRole("main").getByText("will be refunded").waitFor();
+};
