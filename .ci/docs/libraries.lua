@@ -10,7 +10,7 @@ from outside, such as a file or a URL, returns `nil`. The functions `http` and `
 [script API](script-api.md) describes.]]
 
 local MODULES = { { "money", "Amounts" }, { "crypto", "Cryptography" }, { "url", "URLs and forms" }, { "csv", "CSV" },
-    { "html", "HTML templates" }, { "qr", "QR codes" }, { "tickets", "Used tickets" }, { "payments", "Payment providers" } }
+    { "html", "HTML templates" }, { "qr", "QR codes" }, { "payments", "Payment providers" } }
 
 function M.text()
     local page = annotations.page()

@@ -58,7 +58,8 @@ house:refuses("book 1 bob A2", { code = "TAKEN" })
 
 local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices" }
 local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" },
-    { "queue", "On-sale queue" }, { "codes", "Codes" } }
+    { "queue", "On-sale queue" }, { "codes", "Codes" },
+    { "tickets", "Used tickets" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
 local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",

@@ -60,7 +60,7 @@ function House:finish_job(job, outcome)
 end
 
 --- Runs every job that is due, including those that the handler enqueues, and records the outcomes.
----@param handler? fun(job: RunningJob) The function that runs a job. An error makes the attempt fail. By default, each
+---@param handler? fun(job: table) The function that runs a job. An error makes the attempt fail. By default, each
 --- job goes to the handler of its plugin or node script, and a job without one waits.
 ---@return table[] attempts The jobs that were run. Each has `error` if this attempt failed.
 function House:run_jobs(handler)
