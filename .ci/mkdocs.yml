@@ -28,6 +28,7 @@ nav:
           - guides/going-online.md
       - Write policies:
           - guides/write-policy.md
+          - guides/inspect-policy.md
           - guides/prices.md
           - guides/payments.md
           - guides/online-payments.md

@@ -3,6 +3,7 @@
 local markdown = require "lib.markdown"
 
 local LABELS = {
+    rule = "The name of a rule. A plugin's rule has the form `PLUGIN/NAME`.",
     command = "The command's name. Unknown commands, and any beyond the first 127, are counted as `other`.",
     event = "The event's ID. Only the first 500 open events are exported.",
     member = "The member's address.",

@@ -15,7 +15,7 @@ end
 
 --- Standard libraries and functions that the sandbox leaves out. A library may name them, but not call them.
 local MISSING_LIBRARIES = { coroutine = true, debug = true, io = true, os = true }
-local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "print", "warn" }
+local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "warn" }
 
 --- Libraries call these functions of `debug` whenever they exist, so they get harmless versions.
 local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }

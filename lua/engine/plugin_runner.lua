@@ -54,11 +54,11 @@ local function script_global(name)
         __index = function(_, key) return script_global(("%s.%s"):format(name, tostring(key))) end })
 end
 
-local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "print", "show", "append" }
+local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "show", "append" }
 
 --- Runs a plugin's files with the policy VM's globals, and returns its validated definition.
 local function load_definition(name, files)
-    local globals = { rule = rule, deny = deny }
+    local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
     return plugin.load { name = name, files = files, chunks = M.native.chunks, globals = globals,
         builtin = M.native.new_require() }
@@ -123,7 +123,8 @@ end
 
 --- Returns a view of an ask that copies each field on first use, so that a plugin cannot change what others see.
 local function view_of(ask)
-    return setmetatable({}, { __metatable = false, __index = function(view, key)
+    local function all_fields() return pairs(copy_field(ask)) end
+    return setmetatable({}, { __metatable = false, __pairs = all_fields, __index = function(view, key)
         local value = copy_field(ask[key])
         rawset(view, key, value)
         return value

@@ -213,6 +213,9 @@ M.where = nil
 ---@type fun(name: string)
 M.begin_rule = nil
 
+--- Works like `pcall`. The VM replaces it with a version that also records the traceback of an error.
+M.protected_call = pcall
+
 local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
 -- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
@@ -278,7 +281,7 @@ local function judge_seats(tx, ask, rule)
     for _, place in ipairs(places) do
         local seat = place.seat
         if seat then
-            local ok, allowed = pcall(rule.seat, tx, ask, seat, place)
+            local ok, allowed = M.protected_call(rule.seat, tx, ask, seat, place)
             if not ok then return with_seat(seat, raised_denial(rule, "seat", allowed)) end
             if not allowed then return { seat = seat, message = rule.message } end
         end
@@ -322,7 +325,7 @@ local function judge_at(tx, ask, event, trace)
             M.begin_rule(rule.name)
             local denial = rule.seat and judge_seats(tx, ask, rule)
             if not denial and rule.check then
-                denial = check_result(rule, pcall(rule.check, tx, ask))
+                denial = check_result(rule, M.protected_call(rule.check, tx, ask))
             end
             if denial then denial = with_defaults(tx, rule, denial) end
             if trace then
@@ -551,7 +554,7 @@ function M.filter(tx, ask, seat)
     for _, rule in ipairs(rules) do
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
             M.begin_rule(rule.name)
-            local ok, yes = pcall(rule.seat, tx, ask, seat)
+            local ok, yes = M.protected_call(rule.seat, tx, ask, seat)
             if not ok then raised_denial(rule, "seat", yes) end
             if not ok or not yes then return false, rule.name end
         end

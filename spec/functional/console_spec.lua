@@ -105,7 +105,7 @@ describe("the console and `usher run`", function()
         assert.matches("^BADARG stdin:2: ", (select(3, usher({ "run", "-" }, "\nreturn usher.boook{}"))))
     end)
 
-    it("explains why a table cannot be printed, and that `run` needs a script", function()
+    it("prints a table that is not JSON, and explains that `run` needs a script", function()
         assert.matches("^{ f = <function> }", (select(2, usher { "console", "-c", "= { f = print }" })))
         assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)

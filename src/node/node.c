@@ -408,12 +408,13 @@ static int start_listener(struct node *n, struct error *e)
     return listener_start(&lo, &n->listener, e);
 }
 
-/* Appends the metrics of webhooks and jobs. */
+/* Appends the metrics of webhooks, jobs and rules. */
 static void write_delivery_metrics(void *arg, struct buf *out)
 {
     const struct node *n = arg;
     outgoing_metrics(n->outgoing, out);
     scripts_metrics(n->scripts, out);
+    policy_metrics(n->policy, out);
 }
 
 /* Sets up outgoing HTTP requests, mail and webhooks. */

@@ -24,6 +24,7 @@ struct policy_options {
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
     /* Time zone of events that do not specify one, or NULL. The string must outlive the VM. */
     const char *venue_zone;
+    bool in_spec; /* Makes `print` write to standard output, and gives every error a traceback. */
 };
 
 /* Creates a VM with the compiled-in commands and the default policy, and adds the command
@@ -36,6 +37,18 @@ const char *policy_venue_zone(const struct policy *p);
 /* Resets the random number generator. Tests use this to get the same order IDs from the same seed
  * and calls. */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);
+
+/* Appends the costs of the rules in the Prometheus text format. */
+void policy_metrics(const struct policy *p, struct buf *out);
+
+struct line_profile;
+
+/* Starts counting the instructions of each source line in the requests that `p` evaluates. Returns
+ * NULL if memory runs out. Free the result with mem_free() once `p` runs no more code. */
+struct line_profile *line_profile_start(struct policy *p);
+/* Appends the JSON member `lines`: an unordered list of objects with `file`, `line` and
+ * `instructions`. The entry without a file counts everything that belongs to no listed line. */
+void line_profile_put(const struct line_profile *profile, struct buf *json);
 
 /* Registers `busy` to be called every few milliseconds while Lua code runs. The callback must not
  * call into the policy. */

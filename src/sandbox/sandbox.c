@@ -89,6 +89,12 @@ static bool over_budget(struct sandbox *sb)
 
 static void budget_hook(lua_State *L, lua_Debug *ar);
 
+/* Returns the number of instructions until the hook should run again. */
+static int next_interval(const struct sandbox *sb)
+{
+    return sb->counts_exactly && sb->spent < SANDBOX_EXACT_MAX ? 1 : sb->quantum;
+}
+
 /* Makes the budget hook run every `quantum` instructions. */
 static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 {
@@ -147,6 +153,9 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
     sb->spent += (uint64_t)sb->quantum_armed;
+    if (sb->on_count != NULL) {
+        sb->on_count(L, sb->on_count_arg);
+    }
     if (!over_budget(sb)) {
         if (lua_getstack(L, SANDBOX_CALLS_MAX, ar)) {
             raise_too_deep(L);
@@ -154,8 +163,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         if (sb->memory_bytes > sb->memory_max / HIGH_MEMORY_DIVISOR && !sb->no_memory) {
             sandbox_where(L, sb->high_memory_at); /* Lua's out-of-memory error has no location. */
         }
-        if (sb->quantum != sb->quantum_armed) {
-            arm_hook(sb, L, sb->quantum);
+        if (next_interval(sb) != sb->quantum_armed) {
+            arm_hook(sb, L, next_interval(sb));
         }
         bool slice_used =
             sb->spent >= sb->slice || sb->cpu_now_ns - sb->cpu_start_ns > sb->slice_ns;
@@ -184,7 +193,7 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
     sb->no_memory = false;
     sb->where[0] = sb->high_memory_at[0] = 0;
     sb->running = co;
-    arm_hook(sb, co, sb->quantum);
+    arm_hook(sb, co, next_interval(sb));
 }
 
 void sandbox_disarm(lua_State *co)

@@ -27,7 +27,8 @@
 
 struct sandbox_pool;
 
-#define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
+#define SANDBOX_EXACT_MAX     20000 /* Counting this many one by one takes a few milliseconds. */
+#define SANDBOX_QUANTUM       1000  /* The most instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
 /* The number of size classes for large blocks: the powers of two from 64 KiB to
  * SANDBOX_BLOCK_BYTES_MAX. */
@@ -61,6 +62,13 @@ struct sandbox {
     void (*busy)(void *arg);
     void *busy_arg;
     uint64_t busy_ns; /* Monotonic time of the last call of `busy`. */
+    /* If true, the first SANDBOX_EXACT_MAX instructions of a run are counted one by one, which is
+     * slow. Otherwise `spent` grows by `quantum` at a time. */
+    bool counts_exactly;
+    /* An optional callback that runs whenever the hook has counted instructions. It may read the
+     * call stack, but must not raise an error. */
+    void (*on_count)(lua_State *L, void *arg);
+    void *on_count_arg;
     /* The source for math.random. It returns 0 or raises an error. */
     int (*random)(lua_State *L, uint64_t *out);
     /* The number of live large blocks in each size class. */

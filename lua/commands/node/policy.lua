@@ -267,21 +267,17 @@ local function parse_since(text)
     return valid and ms >= 0 and ms or nil
 end
 
---- Implements `policy rehearse`, which replays recorded requests against a candidate policy and reports what would
---- change.
-function verbs.rehearse(req, ctx)
-    if not req.words[1] or #req.words > 1 then
-        return fail("policy rehearse takes one bundle or version; `usher policy rehearse PATH` reads it from files")
-    elseif req.last and req.last < 1 then
-        return fail("--last must be at least 1")
-    end
+--- Replays recorded requests against the policy that the request names, or else the newest one. Returns the report
+--- and the policy's files, or nil, message, code and hint.
+local function replay(req, ctx)
+    if req.last and req.last < 1 then return fail("--last must be at least 1") end
     local since = req.since and parse_since(req.since)
     if req.since and not since then
         return fail(("--since: '%s' is neither a time such as 2026-05-01T10:00 "
             .. "nor a duration such as 15m"):format(req.since))
     end
     local files, label, code, hint
-    if version_of(req.words[1]) then
+    if not req.words[1] or version_of(req.words[1]) then
         files, label, code, hint = policy_of(version_of(req.words[1]))
     else
         files, label, code = files_of(req.words[1])
@@ -294,9 +290,47 @@ function verbs.rehearse(req, ctx)
     end
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     local report, message, what, advice = node.rehearse { bundle = bundle, users = users(),
-        last = req.last or (not since and 1000) or nil, since = since }
+        last = req.last or (not since and 1000) or nil, since = since, profile = req.verb == "profile" and 1 or nil }
     if not report then return nil, message, what, advice end
     report.candidate = type(label) == "number" and label or nil
+    return report, files
+end
+
+local PROFILE_LINES = 30
+
+--- Returns the text of a line of one of the files, without its indentation, or nil if there is no such file.
+local function source_line(files, file, line)
+    local text = files[file] and lines_of(files[file])[line]
+    return text and text:gsub("^%s+", "")
+end
+
+--- Implements `policy profile`, which lists the lines that use the most instructions in the recorded requests.
+function verbs.profile(req, ctx)
+    local ok, why, what = check_count(req, 1, "at most one bundle or version")
+    if not ok then return nil, why, what end
+    local report, files, code, hint = replay(req, ctx)
+    if not report then return nil, files, code, hint end
+    local total, lines = 0, json.list()
+    for _, one in ipairs(report.lines) do total = total + one.instructions end
+    table.sort(report.lines, function(a, b) return a.instructions > b.instructions end)
+    for i = 1, math.min(#report.lines, PROFILE_LINES) do
+        local one = report.lines[i]
+        lines[i] = { line = one.file and ("%s:%d"):format(one.file, one.line) or "(engine)",
+            percent = one.instructions * 1000 // total / 10, instructions = one.instructions,
+            source = source_line(files, one.file, one.line) }
+    end
+    return { requests = report.requests, policy_failed = report.policy_failed, instructions = total, profile = lines },
+        { columns = { "requests", "instructions" } }
+end
+
+--- Implements `policy rehearse`, which replays recorded requests against a candidate policy and reports what would
+--- change.
+function verbs.rehearse(req, ctx)
+    if not req.words[1] or #req.words > 1 then
+        return fail("policy rehearse takes one bundle or version; `usher policy rehearse PATH` reads it from files")
+    end
+    local report, message, code, hint = replay(req, ctx)
+    if not report then return nil, message, code, hint end
     report.active = node.policy().version
     return report, { columns = { "requests", "same", "refused_now", "granted_now", "other_seats", "other_price",
         "other_hold", "other_refusal", "policy_failed", "not_rebuilt", "nodes_missing" } }
@@ -309,19 +343,19 @@ end
 
 return command {
     name = "policy", kind = "node", group = "policy", access = "admin",
-    since = "0.1.0", response = "PolicyListEntry[]|PolicyVersion|PolicyCheck|Rehearsal|string",
+    since = "0.1.0", response = "PolicyListEntry[]|PolicyVersion|PolicyCheck|Rehearsal|PolicyProfile|string",
     summary = "Test, deploy, compare and roll back policies",
     example = "policy list",
     description = [[Manages the cluster's policy. `list` lists the stored versions, `show` prints the files of one, and
         `diff` compares two. `check` compiles a policy, and `test` runs its specs. `rehearse` replays recent requests
-        against a policy and reports what would change. `deploy` activates a policy, and `rollback` restores an earlier
-        one.
+        against a policy and reports what would change, and `profile` replays them to find its most expensive lines.
+        `deploy` activates a policy, and `rollback` restores an earlier one.
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
         from scripts, it is a JSON object that maps file names to their text, and `test` is not available.]],
     args = {
-        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse" }, meta = "VERB",
-            help = "what to do" },
+        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse", "profile" },
+            meta = "VERB", help = "what to do" },
         { "words", "string", many = true, optional = true, meta = "BUNDLE|VERSION",
             help = "a bundle or version numbers, depending on the verb" },
     },
@@ -330,8 +364,9 @@ return command {
         { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
         { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
         { "only", "string", meta = "FILE", help = "for show: print only this file" },
-        { "last", "int", meta = "N", help = "for rehearse: replay the last N requests; defaults to 1000" },
-        { "since", "string", meta = "T", help = "for rehearse: replay the requests since this time, such as 15m" },
+        { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
+        { "since", "string", meta = "T",
+            help = "for rehearse and profile: replay the requests since this time, such as 15m" },
     },
     errors = {
         BADARG = "The arguments do not fit the verb, or the policy does not load.",

@@ -354,6 +354,9 @@ end
 local function rejection_text(rejection)
     local out = rejection.code .. " " .. rejection.message
     if rejection.hint then out = out .. "; " .. rejection.hint end
+    if rejection.traceback and not rejection.dry_run then -- The hint of a dry run already has it.
+        out = out .. "; traceback: " .. table.concat(rejection.traceback, " | ")
+    end
     return out .. (rejection.seat and "; seat " .. tostring(rejection.seat) or "")
 end
 

@@ -18,6 +18,7 @@
 #include "policy/objects/places.h"
 #include "policy/response/response.h"
 #include "policy/response/response_json.h"
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
 /* Raises the rejection for a command that returned nil, message[, code]. Its three results are on
@@ -126,10 +127,12 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     size_t mark = p->read_only ? 0 : store_tx_mark(s);
     struct error e;
     error_clear(&e);
+    diagnostics_begin(p);
     int rc = p->dry_run ? engine_run(p, trace_begin, engine_of(p)->budget, &e) : 0;
     if (rc == 0) {
         rc = engine_run(p, evaluate_entry, budget_for(p, call), &e);
     }
+    diagnostics_end(p);
     if (rc != 0) { /* V1 */
         out->error = e;
         out->code = rc;

@@ -13,6 +13,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "policy/response/response_json.h"
 #include "policy/tx/tx.h"
+#include "policy/vm/diagnostics.h"
 #include "sandbox/lua_json.h"
 
 /* ---- Loading ---- */
@@ -367,6 +368,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     }
     struct policy *p = &engine->vm;
     p->venue_zone = o->venue_zone;
+    p->diagnostics.in_spec = o->in_spec;
     engine->registry = registry;
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;
     engine->operator_ms_max = o->operator_ms_max;
@@ -405,6 +407,7 @@ void policy_free(struct policy *p)
         load_free(p, &engine->candidate);
         sandbox_close(&p->sb);
     }
+    diagnostics_free(p);
     buf_free(&p->scratch);
     mem_free(engine->lua_dir);
     mem_free(engine);

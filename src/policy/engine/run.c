@@ -12,6 +12,7 @@
 #include "policy/engine/engine.h"
 #include "policy/response/response.h"
 #include "policy/rules/rules.h"
+#include "policy/vm/diagnostics.h"
 
 /* ---- The coroutine ---- */
 
@@ -199,11 +200,19 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
     if (p->dry_run && out->code != 0) {
         trace_put(L, &out->fields);
     }
+    if (out->code != 0 && p->call != NULL && diagnostics_wanted(p)) {
+        diagnostics_explain(p, out);
+    }
     return 0;
 }
 
 int engine_catch_errors(lua_State *L, lua_CFunction f)
 {
+    int handler = 0;
+    if (diagnostics_wanted(vm_of(L))) {
+        lua_pushcfunction(L, diagnostics_on_error);
+        handler = lua_gettop(L);
+    }
     lua_pushcfunction(L, f);
-    return handle_status(L, lua_pcallk(L, 0, 0, 0, 0, handle_status), 0);
+    return handle_status(L, lua_pcallk(L, 0, 0, handler, 0, handle_status), 0);
 }

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "policy/response/response_json.h"
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
@@ -25,6 +26,7 @@ void trace_put(lua_State *L, struct buf *out)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &p->trace);
     lua_json_encode(L, -1, out, render_object);
     lua_pop(L, 1);
+    diagnostics_put(p, out);
 }
 
 /* Appends as much of `text` as fits to the string of length `n`, and returns the new length. */

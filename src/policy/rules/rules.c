@@ -11,6 +11,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
 /* ---- Attributing the budget to rules ---- */
@@ -70,6 +71,17 @@ const struct rule_cost *rules_costliest(struct policy *p)
 
 /* ---- Calling Lua ---- */
 
+/* protected_call(f, ...) works like pcall, but records the traceback of an error. */
+static int protected_call(lua_State *L)
+{
+    luaL_checkany(L, 1);
+    bool ok = diagnostics_pcall(L, lua_gettop(L) - 1, LUA_MULTRET) == LUA_OK;
+    luaL_checkstack(L, 1, NULL);
+    lua_pushboolean(L, ok);
+    lua_insert(L, 1);
+    return lua_gettop(L);
+}
+
 /* Returns a registry reference to the function `name` in the table on top. [-0, +0] */
 static int ref_function(lua_State *L, const char *name)
 {
@@ -84,6 +96,8 @@ void rules_open(lua_State *L)
     struct rule_state *rule_state = &vm_of(L)->rule_state;
     lua_pushcfunction(L, begin_rule);
     lua_setfield(L, -2, "begin_rule");
+    lua_pushcfunction(L, protected_call);
+    lua_setfield(L, -2, "protected_call");
     rule_state->complete = ref_function(L, "complete");
     rule_state->judge = ref_function(L, "judge");
     rule_state->filter = ref_function(L, "filter");
@@ -94,7 +108,7 @@ void rules_open(lua_State *L)
 void rules_call_nested(lua_State *L, int args, int results, int *depth)
 {
     ++*depth;
-    int status = lua_pcall(L, args, results, 0);
+    int status = diagnostics_pcall(L, args, results);
     --*depth;
     if (status != LUA_OK) {
         lua_error(L);
@@ -112,7 +126,7 @@ void rules_call(lua_State *L, int args, int results)
     }
     struct rule_cost *running = &p->rule_state.costs.running, caller = *running;
     p->rule_state.depth++;
-    int status = lua_pcall(L, args, results, 0);
+    int status = diagnostics_pcall(L, args, results);
     p->rule_state.depth--;
     charge_running_rule(p);
     memcpy(running->name, caller.name, sizeof caller.name);

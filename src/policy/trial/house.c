@@ -92,7 +92,7 @@ static int core_vm(lua_State *L)
     struct vm_box *b = lua_newuserdatauv(L, sizeof *b, 0);
     memset(b, 0, sizeof *b);
     luaL_setmetatable(L, VM_NAME);
-    struct policy_options o = { .seed = { 1, 2 }, .lua_dir = getenv("USHER_LUA") };
+    struct policy_options o = { .seed = { 1, 2 }, .lua_dir = getenv("USHER_LUA"), .in_spec = true };
     b->registry = registry_new();
     if (b->registry == NULL || policy_new(&o, b->registry, &b->policy, &e) != 0) {
         return luaL_error(L, "cannot start the policy VM: %s", e.message);

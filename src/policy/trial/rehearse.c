@@ -40,6 +40,7 @@ struct rehearsal {
     struct error parse_error;
     uint64_t skip; /* Number of requests still to skip for --last. */
     struct report report;
+    struct line_profile *profile; /* NULL unless a profile was requested. */
 };
 
 /* ---- Requests ------------------------------------------------------------------------ */
@@ -405,6 +406,9 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     if (rc == 0) {
         rc = read_rejections(&h, e);
     }
+    if (rc == 0 && o->profile && (h.profile = line_profile_start(h.p)) == NULL) {
+        rc = error_set(e, ERR_NOMEM, "out of memory");
+    }
     if (rc == 0) {
         uint64_t n = o->last > 0 ? count_requests(&h, entries) : 0;
         h.skip = n > o->last ? n - o->last : 0;
@@ -412,6 +416,11 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     }
     if (rc == 0) {
         report_put(&h.report, json);
+        if (h.profile != NULL && !json->failed) {
+            json->len--; /* Reopen the object. */
+            line_profile_put(h.profile, json);
+            buf_put_u8(json, '}');
+        }
         rc = ran_out_of_memory(&h, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     }
     call_free(&h.call);
@@ -423,6 +432,7 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     mem_free(h.rejections);
     mem_free(h.arguments);
     policy_free(h.p);
+    mem_free(h.profile);
     registry_free(h.registry);
     return rc;
 }

@@ -21,6 +21,7 @@ struct rehearse_options {
     struct span bundle; /* The candidate policy. */
     uint64_t last;      /* Replay only this many of the newest requests, or all if 0. */
     uint64_t since_ms;  /* Replay only requests from this time on. */
+    bool profile;       /* Add the member `lines` to the report (see line_profile_put()). */
     const struct rehearse_user *users;
     size_t users_count;
     int other_access;       /* Access level of users who are not in the list. */

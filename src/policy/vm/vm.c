@@ -1,5 +1,6 @@
 /* Accessors for the state of the policy VM and the rulesets of its active policy. */
 #include <lauxlib.h>
+#include <string.h>
 
 #include "policy/vm/ruleset.h"
 #include "policy/vm/vm.h"
@@ -13,6 +14,12 @@ struct store *vm_store(lua_State *L)
                    "there is no transaction here: tx can only be used while a command is running");
     }
     return p->store;
+}
+
+bool vm_is_engine_file(const char *name)
+{
+    return strncmp(name, "engine/", strlen("engine/")) == 0 ||
+           strncmp(name, "commands/", strlen("commands/")) == 0;
 }
 
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])

@@ -40,14 +40,31 @@ struct object_cache {
 };
 
 /* The rules that have used the most instructions in the current run, for the message about an
- * exhausted budget. Long names are truncated. */
-#define RULE_COSTS_MAX 8
+ * exhausted budget, dry runs and metrics. Long names are truncated. */
+#define RULE_COSTS_MAX 32
 struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
     } running, list[RULE_COSTS_MAX]; /* running.instructions is the count when it last began. */
     size_t count;
+};
+
+/* Private state of diagnostics.c. */
+#define RULE_TOTALS_MAX 128
+struct diagnostics {
+    bool in_spec;     /* The VM belongs to a spec, so `print` writes to standard output. */
+    bool in_response; /* The current call is an operator's dry run. */
+    bool is_sample;   /* The current call is measured for the metrics. */
+    bool truncated;   /* `printed` has reached its limit. */
+    struct buf printed, traceback; /* Lines, each of which ends with a newline. */
+    char error[128];               /* The start of the message that `traceback` belongs to. */
+    uint64_t requests;
+    struct rule_total {
+        struct rule_cost cost;
+        uint64_t samples;
+    } totals[RULE_TOTALS_MAX];
+    size_t totals_count;
 };
 
 /* Private state of src/policy/rules: registry references to the functions of
@@ -139,6 +156,7 @@ struct policy {
     bool with_codes;    /* Set by tx:with_codes() while acting for a waiting customer. */
     int64_t waiting_ms; /* If `with_codes`, the time at which the wait began, or -1. */
     struct freed_events freed;
+    struct diagnostics diagnostics;
 };
 
 static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandbox_of(L); }
@@ -148,6 +166,10 @@ static inline bool call_value_is_code(const struct call_value *v)
 {
     return v->def->option && v->def->many && span_is(span_of(v->def->name), "code");
 }
+
+/* Returns whether a Lua file is part of the engine or a built-in command. Tracebacks and profiles
+ * leave those out. */
+bool vm_is_engine_file(const char *name);
 
 /* Returns the store of the current call. Raises an error if no call is running. */
 struct store *vm_store(lua_State *L);

@@ -463,6 +463,7 @@ int node_rehearse(lua_State *L)
     r->options.venue_zone = rules != NULL ? policy_venue_zone(rules) : NULL;
     r->options.last = read_number(L, "last");
     r->options.since_ms = read_number(L, "since");
+    r->options.profile = read_number(L, "profile") != 0;
     struct await *a = r->await;
     a->pending = true;
     r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;

@@ -411,7 +411,6 @@ static void test_unsafe_globals_are_absent(void **state)
         "collectgarbage",
         "coroutine",
         "xpcall",
-        "print",
         "_G",
         "warn",
         "module",

@@ -17,6 +17,7 @@ object("Problem", "An error over HTTP, in the format of RFC 9457. It never ident
     { "free_nearby?", "string[]", "Free seats near the requested ones, with `TAKEN`." },
     { "possible?", "string[]", "Seats that all rules would allow, such as `G2` or `G2=child`." },
     { "alternative?", "any", "The suggested seats as the command or rule reported them, usually a list of labels." },
+    { "traceback?", "string[]", "In an operator's dry run, the line of the policy that failed, and its callers." },
 })
 
 object("More", "The last element of a list that was cut off, which happens after 1,000 elements.", {
@@ -27,7 +28,14 @@ object("More", "The last element of a list that was cut off, which happens after
 object("DryRun", "The fields that `--dry-run` adds to the response of a command.", {
     { "dry_run", "true", "Nothing was changed." },
     { "rules", "RuleResult[]", "The result of each rule that was checked." },
+    { "costs?", "RuleCost[]", "For operators, the cost of each rule that ran, or of the 32 most expensive ones." },
+    { "printed?", "string[]", "For operators, the lines that the policy and plugins printed." },
     { "answer?", "any", "The command's response, if it is not an object." },
+})
+
+object("RuleCost", "The cost of one rule in a dry run.", {
+    { "rule", "string", "The rule's name." },
+    { "instructions", "integer", "The number of Lua instructions that it used." },
 })
 
 object("RuleResult", "The result of one rule in a dry run.", {

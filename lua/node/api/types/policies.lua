@@ -68,6 +68,20 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "serving", "table<string, Latency>", "The node's response times `before` and `during` the rehearsal." },
 })
 
+object("PolicyProfile", "The cost of a policy by line, over recorded requests.", {
+    { "requests", "integer", "The number of requests that were replayed." },
+    { "policy_failed", "integer", "The number of those for which the policy raised an error." },
+    { "instructions", "integer", "The number of Lua instructions that all requests used." },
+    { "profile", "LineCost[]", "The 30 most expensive lines, in descending order." },
+})
+
+object("LineCost", "The cost of one line of a policy, a plugin or a built-in rule.", {
+    { "line", "string", "The file and the line number, or `(engine)` for Usher's own work." },
+    { "instructions", "integer", "The number of Lua instructions that the line used." },
+    { "percent", "number", "Its share of all instructions." },
+    { "source?", "string", "The line's text, if it is part of the policy." },
+})
+
 object("Tally", "A group of requests in a rehearsal.", {
     { "count", "integer", "The number of requests." },
     { "seats", "integer", "The number of seats in them." },

@@ -56,6 +56,7 @@ void policy_usage(FILE *out)
         "       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]\n"
         "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
         "       usher policy rehearse PATH|VERSION [--last N | --since T]\n"
+        "       usher policy profile [PATH|VERSION] [--last N | --since T]\n"
         "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
         out);
 }
@@ -564,8 +565,8 @@ static int rollback_program(const struct console_options *o, int argc, char **ar
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Runs `policy diff` or `policy rehearse` on the node, with the bundle read from `path` in place of
- * the path. */
+/* Runs `policy diff`, `rehearse` or `profile` on the node, with the bundle read from `path` in
+ * place of the path. */
 static int run_with_bundle(const struct console_options *o, const char *verb, const char *path,
                            int argc, char **argv)
 {
@@ -630,7 +631,8 @@ int policy_main(const struct console_options *o, int argc, char **argv)
     if (strcmp(verb, "rollback") == 0) {
         return rollback_program(o, argc - 1, argv + 1);
     }
-    if (path && (strcmp(verb, "diff") == 0 || strcmp(verb, "rehearse") == 0)) {
+    if (path && (strcmp(verb, "diff") == 0 || strcmp(verb, "rehearse") == 0 ||
+                 strcmp(verb, "profile") == 0)) {
         return run_with_bundle(o, verb, argv[1], argc - 2, argv + 2);
     }
     char **words = mem_must_alloc(((size_t)argc + 2) * sizeof *words);
@@ -661,7 +663,8 @@ static size_t split_words(char *line, char **words, size_t max_words)
  * because it reads local files. */
 static bool is_policy_line(size_t n, char **words)
 {
-    static const char *const verbs[] = { "deploy", "test", "check", "diff", "rehearse", NULL };
+    static const char *const verbs[] = { "deploy",   "test",    "check", "diff",
+                                         "rehearse", "profile", NULL };
     if (n >= 3 && strcmp(words[0], "plugin") == 0) {
         bool installs = strcmp(words[1], "install") == 0 && strchr("{-\"'", words[2][0]) == NULL;
         return installs || plugin_is_local((int)n - 1, words + 1);

@@ -7,7 +7,9 @@
 
 #include "base/embed.h"
 #include "command/command_lua.h"
+#include "policy/objects/object_class.h"
 #include "policy/rules/rules.h"
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
 /* Implements command{...}. It validates the definition immediately, so that errors point to its
@@ -49,6 +51,20 @@ static int call_constructor(lua_State *L)
         lua_concat(L, 2);
     }
     return lua_error(L);
+}
+
+/* Implements print(...). Outside specs and dry runs, it does not even format its arguments. */
+static int print_line(lua_State *L)
+{
+    if (!diagnostics_wanted(vm_of(L))) {
+        return 0;
+    }
+    vm_push_builtin_function(L, "engine.print_line", "format");
+    object_push_field_numbers(L);
+    lua_rotate(L, 1, 2);
+    lua_call(L, lua_gettop(L) - 1, 1);
+    diagnostics_print(vm_of(L), vm_to_span(L, -1));
+    return 0;
 }
 
 int builtins_where(lua_State *L)
@@ -140,6 +156,10 @@ static void open_constructors(lua_State *L)
 
 void builtins_open(lua_State *L)
 {
+    lua_pushcfunction(L, print_line);
+    sandbox_set_global(L, "print");
+    modules_require(L, "engine.print_line");
+    lua_pop(L, 1);
     open_constructors(L);
     modules_require(L, "engine.rule_runner");
     lua_pushcfunction(L, builtins_where);

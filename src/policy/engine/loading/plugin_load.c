@@ -12,6 +12,7 @@
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
 #include "policy/plugins/plugin_store.h"
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/chunks.h"
 
@@ -61,7 +62,7 @@ static int call_guarded(lua_State *L)
     }
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
-    int status = lua_pcall(L, args, LUA_MULTRET, 0);
+    int status = diagnostics_pcall(L, args, LUA_MULTRET);
     return status == LUA_OK ? lua_gettop(L) : raise_from_plugin(L, status);
 }
 

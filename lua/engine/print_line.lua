@@ -1,0 +1,35 @@
+--- Formats the arguments of a policy's `print`. Tables and objects are shown with their contents.
+local inspect = require "engine.inspect"
+
+local function field_of(object, name) return object[name] end
+
+--- Returns an object's description and its fields. Objects within those fields appear only with their names.
+local function object_text(object, field_names)
+    local fields = {}
+    for name in pairs(field_names) do
+        local exists, value = pcall(field_of, object, name)
+        if exists then fields[name] = value end
+    end
+    return tostring(object) .. " " .. inspect(fields)
+end
+
+local M = {}
+
+--- Returns the values as one line, separated by tabs.
+---@param field_names table<string, any> Its keys are the field names of all kinds of object.
+---@param ... any
+---@return string
+function M.format(field_names, ...)
+    local parts = table.pack(...)
+    for i = 1, parts.n do
+        local value = parts[i]
+        if type(value) == "userdata" then
+            parts[i] = object_text(value, field_names)
+        else
+            parts[i] = type(value) == "string" and utf8.len(value) and value or inspect(value)
+        end
+    end
+    return table.concat(parts, "\t", 1, parts.n)
+end
+
+return M

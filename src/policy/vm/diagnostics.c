@@ -1,0 +1,232 @@
+/* Collects printed text, tracebacks and the costs of rules. See diagnostics.h.
+ *
+ * The sandbox normally counts instructions in steps of 1,000, which is more than most rules use.
+ * Counting each instruction is much slower, so only dry runs and a sample of requests do that. */
+#include "policy/vm/diagnostics.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json.h"
+
+#define SAMPLE_INTERVAL   1024 /* One of this many write requests is measured. */
+#define PRINTED_BYTES_MAX (64 * 1024)
+#define FRAMES_MAX        16
+
+void diagnostics_begin(struct policy *p)
+{
+    struct diagnostics *d = &p->diagnostics;
+    d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
+    d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
+    p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
+    buf_clear(&d->printed);
+    buf_clear(&d->traceback);
+    d->truncated = false;
+    d->error[0] = 0;
+}
+
+/* Returns the totals of a rule. If the table is full, it starts again, because most of its names
+ * then belong to earlier policies. */
+static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost *cost)
+{
+    for (size_t i = 0; i < d->totals_count; i++) {
+        if (strcmp(d->totals[i].cost.name, cost->name) == 0) {
+            return &d->totals[i];
+        }
+    }
+    d->totals_count %= RULE_TOTALS_MAX;
+    struct rule_total *total = &d->totals[d->totals_count++];
+    *total = (struct rule_total){ .cost = *cost };
+    total->cost.instructions = 0;
+    return total;
+}
+
+void diagnostics_end(struct policy *p)
+{
+    struct diagnostics *d = &p->diagnostics;
+    const struct rule_costs *costs = &p->rule_state.costs;
+    for (size_t i = 0; d->is_sample && i < costs->count; i++) {
+        struct rule_total *total = total_of(d, &costs->list[i]);
+        total->cost.instructions += costs->list[i].instructions;
+        total->samples++;
+    }
+    d->in_response = d->is_sample = p->sb.counts_exactly = false;
+}
+
+void diagnostics_free(struct policy *p)
+{
+    buf_free(&p->diagnostics.printed);
+    buf_free(&p->diagnostics.traceback);
+}
+
+/* ---- Printed text and tracebacks ---- */
+
+void diagnostics_print(struct policy *p, struct span line)
+{
+    struct diagnostics *d = &p->diagnostics;
+    if (d->in_spec) {
+        (void)printf("%.*s\n", SPAN_ARG(line));
+    }
+    if (!d->in_response || d->truncated) {
+        return;
+    }
+    d->truncated = d->printed.len + line.len > PRINTED_BYTES_MAX;
+    line = d->truncated ? span_of("(the rest is omitted)") : line;
+    buf_put(&d->printed, line.data, line.len);
+    buf_put_u8(&d->printed, '\n');
+}
+
+int diagnostics_on_error(lua_State *L)
+{
+    struct diagnostics *d = &vm_of(L)->diagnostics;
+    const char *message = lua_type(L, 1) == LUA_TSTRING ? lua_tostring(L, 1) : NULL;
+    /* The engine raises a caught error again, sometimes with a prefix. The first stack counts. */
+    if (message == NULL || (d->error[0] != 0 && strstr(message, d->error) != NULL)) {
+        return 1;
+    }
+    (void)snprintf(d->error, sizeof d->error, "%s", message);
+    buf_clear(&d->traceback);
+    lua_Debug frame;
+    for (int level = 1, n = 0; n < FRAMES_MAX && lua_getstack(L, level, &frame); level++) {
+        (void)lua_getinfo(L, "Sl", &frame);
+        if (frame.currentline > 0 && !vm_is_engine_file(frame.short_src)) {
+            buf_printf(&d->traceback, "%s:%d\n", frame.short_src, frame.currentline);
+            n++;
+        }
+    }
+    return 1;
+}
+
+int diagnostics_pcall(lua_State *L, int args, int results)
+{
+    if (!diagnostics_wanted(vm_of(L)) || !lua_checkstack(L, 1)) {
+        return lua_pcall(L, args, results, 0);
+    }
+    int handler = lua_gettop(L) - args;
+    lua_pushcfunction(L, diagnostics_on_error);
+    lua_insert(L, handler);
+    int status = lua_pcall(L, args, results, handler);
+    lua_remove(L, handler);
+    return status;
+}
+
+/* Removes the first line from `text`, in which every line ends with a newline, and returns it. */
+static struct span take_line(struct span *text)
+{
+    const char *end = memchr(text->data, '\n', text->len);
+    struct span line = span_make(text->data, (size_t)(end - text->data));
+    *text = span_make(end + 1, text->len - line.len - 1);
+    return line;
+}
+
+/* Appends the lines of a buffer as a JSON member with a list, unless there are none. */
+static void put_lines(struct buf *out, const char *key, const struct buf *lines)
+{
+    if (lines->len == 0 || lines->failed) {
+        return;
+    }
+    json_put_key(out, key);
+    buf_put_u8(out, '[');
+    for (struct span rest = buf_span(lines); rest.len > 0;) {
+        json_put_comma(out);
+        json_put_string(out, take_line(&rest));
+    }
+    buf_put_u8(out, ']');
+}
+
+void diagnostics_put(const struct policy *p, struct buf *out)
+{
+    const struct rule_costs *costs = &p->rule_state.costs;
+    put_lines(out, "printed", &p->diagnostics.printed);
+    if (!p->diagnostics.in_response || costs->count == 0) {
+        return;
+    }
+    json_put_key(out, "costs");
+    buf_put_u8(out, '[');
+    for (size_t i = 0; i < costs->count; i++) {
+        json_put_comma(out);
+        buf_put_u8(out, '{');
+        json_field_string(out, "rule", span_of(costs->list[i].name));
+        json_field_int(out, "instructions", (int64_t)costs->list[i].instructions);
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, ']');
+}
+
+/* Appends `label` and as many whole lines as fit to the hint, and "..." if some do not fit. */
+static void add_to_hint(struct error *e, const char *label, struct span lines)
+{
+    static const char more[] = " ...";
+    size_t len = strlen(e->hint);
+    if (lines.len == 0 || len + strlen("; :") + strlen(label) + sizeof more > sizeof e->hint) {
+        return;
+    }
+    len +=
+        (size_t)snprintf(e->hint + len, sizeof e->hint - len, "%s%s:", len > 0 ? "; " : "", label);
+    for (const char *gap = " "; lines.len > 0; gap = " | ") {
+        struct span line = take_line(&lines);
+        if (len + strlen(gap) + line.len + sizeof more > sizeof e->hint) {
+            memcpy(e->hint + len, more, sizeof more);
+            return;
+        }
+        len += (size_t)snprintf(e->hint + len, sizeof e->hint - len, "%s", gap);
+        for (size_t i = 0; i < line.len; i++) {
+            e->hint[len++] = (char)((unsigned char)line.data[i] < ' ' ? ' ' : line.data[i]);
+        }
+        e->hint[len] = 0;
+    }
+}
+
+void diagnostics_explain(const struct policy *p, struct policy_response *out)
+{
+    const struct diagnostics *d = &p->diagnostics;
+    bool has_traceback = out->code == ERR_INTERNAL && !d->traceback.failed;
+    if (has_traceback) {
+        put_lines(&out->fields, "traceback", &d->traceback);
+    }
+    if (d->in_response && has_traceback) {
+        add_to_hint(&out->error, "traceback", buf_span(&d->traceback));
+    }
+    if (d->in_response && !d->printed.failed) {
+        add_to_hint(&out->error, "printed", buf_span(&d->printed));
+    }
+}
+
+/* ---- Metrics ---- */
+
+#define LABEL_BYTES (2 * sizeof((struct rule_cost *)NULL)->name)
+
+/* Writes a rule's name to `label` with the escapes of a Prometheus label, and returns `label`. */
+static const char *label_of(const struct rule_total *total, char label[LABEL_BYTES])
+{
+    size_t len = 0;
+    for (const char *c = total->cost.name; *c != 0; c++) {
+        if (strchr("\"\\\n", *c) != NULL) {
+            label[len++] = '\\';
+        }
+        label[len++] = (char)(*c == '\n' ? 'n' : *c);
+    }
+    label[len] = 0;
+    return label;
+}
+
+void policy_metrics(const struct policy *p, struct buf *out)
+{
+    const struct diagnostics *d = &p->diagnostics;
+    char label[LABEL_BYTES];
+    buf_put_str(out, "# HELP usher_rule_samples_total Measured requests in which a rule ran. The "
+                     "leader measures one request in 1,024.\n"
+                     "# TYPE usher_rule_samples_total counter\n");
+    for (size_t i = 0; i < d->totals_count; i++) {
+        buf_printf(out, "usher_rule_samples_total{rule=\"%s\"} %llu\n",
+                   label_of(&d->totals[i], label), (unsigned long long)d->totals[i].samples);
+    }
+    buf_put_str(out,
+                "# HELP usher_rule_instructions_total Lua instructions that a rule used in the "
+                "measured requests.\n# TYPE usher_rule_instructions_total counter\n");
+    for (size_t i = 0; i < d->totals_count; i++) {
+        buf_printf(out, "usher_rule_instructions_total{rule=\"%s\"} %llu\n",
+                   label_of(&d->totals[i], label),
+                   (unsigned long long)d->totals[i].cost.instructions);
+    }
+}

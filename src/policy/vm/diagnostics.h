@@ -1,0 +1,34 @@
+/* Collects what helps the author of a policy: the output of `print`, tracebacks, and the cost of
+ * each rule. Printed text and tracebacks can reveal a policy's internals, so they are collected
+ * only in specs and in an operator's dry runs. */
+#ifndef USHER_POLICY_DIAGNOSTICS_H
+#define USHER_POLICY_DIAGNOSTICS_H
+
+#include "policy/vm/vm.h"
+
+/* Decides what to collect for the call that is about to be evaluated. */
+void diagnostics_begin(struct policy *p);
+/* Stops collecting. If the call was a sample, its costs are added to the metrics. */
+void diagnostics_end(struct policy *p);
+void diagnostics_free(struct policy *p);
+
+/* Returns whether `print` has any effect now. */
+static inline bool diagnostics_wanted(const struct policy *p)
+{
+    return p->diagnostics.in_response || p->diagnostics.in_spec;
+}
+/* Records one line of `print`. */
+void diagnostics_print(struct policy *p, struct span line);
+
+/* A Lua message handler that records the traceback of an error and returns the error unchanged. */
+int diagnostics_on_error(lua_State *L);
+/* Works like lua_pcall() without a handler, but records the traceback if it is wanted. */
+int diagnostics_pcall(lua_State *L, int args, int results);
+
+/* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. */
+void diagnostics_put(const struct policy *p, struct buf *out);
+/* Adds the member `traceback` to a failed response. In a dry run, it also adds the callers and the
+ * printed text to the hint as far as they fit, because RESP clients see no members. */
+void diagnostics_explain(const struct policy *p, struct policy_response *out);
+
+#endif

@@ -1,0 +1,109 @@
+/* Counts instructions by line. Work in C and in the engine's own Lua files counts toward the line
+ * of the policy, plugin or library that called it. */
+#include <string.h>
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "policy/vm/vm.h"
+
+/* The hash table stays half empty. Further lines are counted together with the engine. */
+#define SLOTS 8192
+
+struct line_count {
+    char file[LUA_IDSIZE];
+    int line; /* 0 in an empty slot. */
+    uint64_t instructions;
+};
+
+struct line_profile {
+    struct line_count slots[SLOTS], other;
+    size_t used;
+    struct line_count *running; /* The line at the previous count. */
+    uint64_t epoch, spent;      /* The call and its instructions at the previous count. */
+};
+
+/* Returns the counter of a frame's current line, adding it if necessary. */
+static struct line_count *find_line(struct line_profile *profile, const lua_Debug *frame)
+{
+    size_t hash = (size_t)frame->currentline;
+    for (const char *c = frame->short_src; *c != 0; c++) {
+        hash = hash * 31 + (unsigned char)*c;
+    }
+    struct line_count *slot = &profile->slots[hash % SLOTS];
+    while (slot->line != 0 &&
+           (slot->line != frame->currentline || strcmp(slot->file, frame->short_src) != 0)) {
+        slot = &profile->slots[++hash % SLOTS];
+    }
+    if (slot->line == 0) {
+        if (profile->used == SLOTS / 2) {
+            return &profile->other;
+        }
+        profile->used++;
+        slot->line = frame->currentline;
+        memcpy(slot->file, frame->short_src, strlen(frame->short_src) + 1);
+    }
+    return slot;
+}
+
+/* Adds the instructions since the previous count to the line that was running then. */
+static void on_count(lua_State *L, void *arg)
+{
+    struct line_profile *profile = arg;
+    const struct policy *p = vm_of(L);
+    if (p->call == NULL) { /* A plugin is loading, or a waiting list is being served. */
+        return;
+    }
+    if (profile->epoch != p->epoch || profile->spent > p->sb.spent) {
+        profile->epoch = p->epoch;
+        profile->spent = 0;
+        profile->running = &profile->other;
+    }
+    profile->running->instructions += p->sb.spent - profile->spent;
+    profile->spent = p->sb.spent;
+    profile->running = &profile->other;
+    lua_Debug frame;
+    for (int level = 0; lua_getstack(L, level, &frame); level++) {
+        (void)lua_getinfo(L, "Sl", &frame);
+        if (frame.currentline > 0 && !vm_is_engine_file(frame.short_src)) {
+            profile->running = find_line(profile, &frame);
+            return;
+        }
+    }
+}
+
+struct line_profile *line_profile_start(struct policy *p)
+{
+    struct line_profile *profile = mem_zalloc(sizeof *profile);
+    if (profile != NULL) {
+        profile->running = &profile->other;
+        p->sb.on_count = on_count;
+        p->sb.on_count_arg = profile;
+    }
+    return profile;
+}
+
+static void put_line(const struct line_count *count, struct buf *json)
+{
+    if (count->instructions == 0) {
+        return;
+    }
+    json_put_comma(json);
+    buf_put_u8(json, '{');
+    if (count->line != 0) {
+        json_field_string(json, "file", span_of(count->file));
+        json_field_int(json, "line", count->line);
+    }
+    json_field_int(json, "instructions", (int64_t)count->instructions);
+    buf_put_u8(json, '}');
+}
+
+void line_profile_put(const struct line_profile *profile, struct buf *json)
+{
+    json_put_key(json, "lines");
+    buf_put_u8(json, '[');
+    for (size_t i = 0; i < SLOTS; i++) {
+        put_line(&profile->slots[i], json);
+    }
+    put_line(&profile->other, json);
+    buf_put_u8(json, ']');
+}
