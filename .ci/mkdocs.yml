@@ -22,6 +22,8 @@ nav:
           - guides/seating-plans.md
           - guides/shop.md
           - guides/guests.md
+          - guides/mail.md
+          - guides/self-service.md
           - guides/box-office.md
           - guides/tickets.md
           - guides/reports.md
