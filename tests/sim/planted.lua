@@ -30,4 +30,41 @@ return {
         from = "if has + wants <= n or wants == 0 then return true end",
         to = "if has <= n or wants == 0 then return true end",
     },
+    {
+        name = "split-creates-money", breaks = "payments minus refunds equal what the orders have",
+        file = "src/store/ledger/ledger_rules.c",
+        from = "    a->paid -= entry->amount - settled;",
+        to = "    a->paid -= entry->kind == LEDGER_TRANSFER_OUT ? 0 : entry->amount - settled;",
+    },
+    {
+        name = "retry-not-recognized", breaks = "a retried payment gets the result of its first attempt",
+        file = "src/store/records/results.c",
+        from = "    const struct result_entry *r = result_find(s, key);\n    if (r == NULL) {",
+        to = "    const struct result_entry *r = result_find(s, key);\n"
+            .. "    if (r == NULL || (request.len <= 3 && request.data[0] == 'm' && request.data[1] > '1')) {",
+    },
+    {
+        name = "payment-doubled", breaks = "an acknowledged payment is in the ledger exactly once",
+        file = "src/store/effects/effect_ledger.c",
+        from = "    entry->amount = f->price;",
+        to = "    entry->amount = kind == LEDGER_PAYMENT && entry->previous != 0 ? 2 * f->price : f->price;",
+    },
+    {
+        name = "share-too-large", breaks = "no order is over-refunded",
+        file = "src/store/ledger/ledger_rules.c",
+        from = "share.paid += entry.account.paid - before.account.paid;",
+        to = "share.paid += entry.account.paid - (entry.kind == LEDGER_PAYMENT ? 0 : before.account.paid);",
+    },
+    {
+        name = "voucher-reused", breaks = "no code is overused",
+        file = "lua/engine/code_uses.lua",
+        from = "    problem = count_problem(tx, use, code, more, tickets)",
+        to = "    problem = nil",
+    },
+    {
+        name = "old-ticket-valid", breaks = "each sold seat has exactly one valid ticket code",
+        file = "src/policy/objects/orders/order_tickets.c",
+        from = "if (own->serial == id->serial && memcmp(",
+        to = "if (own->serial >= id->serial && memcmp(",
+    },
 }

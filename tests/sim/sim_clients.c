@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "sim_clients_impl.h"
+#include "sim_money.h"
 
 #define ATTEMPT_TIMEOUT_MS 8000
 
@@ -483,6 +484,7 @@ void clients_step(struct sim_clients *c)
     for (unsigned i = 0; i < c->clients_count; i++) {
         client_step(c, i);
     }
+    c->cashiers_idle = sim_money_step(c->w->money, !c->finishing);
 }
 
 bool clients_finish(struct sim_clients *c)
@@ -495,7 +497,7 @@ bool clients_finish(struct sim_clients *c)
             return false;
         }
     }
-    return true;
+    return c->cashiers_idle;
 }
 
 void clients_resume(struct sim_clients *c) { c->finishing = false; }

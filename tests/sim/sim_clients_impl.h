@@ -94,6 +94,7 @@ struct sim_clients {
     unsigned events_made;
     unsigned charts_set; /* Number of completed steps of request_chart_change(). */
     bool finishing;
+    bool cashiers_idle; /* Every request of sim_money.h has an outcome. */
     struct clients_numbers n;
 };
 

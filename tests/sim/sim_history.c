@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "sim_clients_impl.h"
 #include "sim_linear.h"
+#include "sim_money.h"
 
 /* ---- H2: checked before a transaction is applied to the model -------------------------------- */
 
@@ -170,6 +171,9 @@ static bool on_live_order(void *arg, const struct order *order)
 {
     struct live_count *live = arg;
     char id[40];
+    if (order_customer(order).data[0] == MONEY_PREFIX) {
+        return true;
+    }
     (void)snprintf(id, sizeof id, "%.*s", (int)order_id(order).len, order_id(order).data);
     const struct oracle_order *want = oracle_order(live->c->oracle, id);
     live->n++;
@@ -180,7 +184,7 @@ static bool on_live_order(void *arg, const struct order *order)
     return true;
 }
 
-static void check_store(const struct sim_clients *c, const struct sim_node *n)
+static void check_store(const struct sim_clients *c, struct sim_node *n)
 {
     struct store *s = cluster_store(n->cluster);
     struct error e = { 0 };
@@ -189,6 +193,7 @@ static void check_store(const struct sim_clients *c, const struct sim_node *n)
     if (store_check(s, &e) != 0) {
         world_violation(c->w, "%s: %s", n->address, e.message);
     }
+    sim_money_check(c->w->money, n);
     store_orders(s, &all_live, on_live_order, &live);
     uint64_t want = 0;
     for (const struct oracle_order *o = oracle_orders(c->oracle); o != NULL; o = o->next) {
@@ -332,7 +337,7 @@ void clients_check(struct sim_clients *c)
 {
     const struct sim_node *first = NULL;
     for (unsigned i = 0; i < c->w->count; i++) {
-        const struct sim_node *n = &c->w->nodes[i];
+        struct sim_node *n = &c->w->nodes[i];
         if (!n->running || !world_is_member(c->w, n)) {
             continue;
         }

@@ -69,6 +69,10 @@ void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table)
            c->entries, t->commits, c->seats_searched, c->seats_undecided);
     printf("%" PRIu64 " jobs, %" PRIu64 " attempts, %" PRIu64 " of them after a success\n",
            t->jobs.added, t->jobs.attempts, t->jobs.repeats);
+    printf("cashiers: %" PRIu64 " granted, %" PRIu64 " rejected; %" PRIu64 " payments, %" PRIu64
+           " refunds, %" PRIu64 " void ticket codes; %" PRIu64 " audits\n",
+           t->money.granted, t->money.rejected, t->money.payments, t->money.refunds,
+           t->money.void_codes, t->money.audits);
     printf("healed %" PRIu64 " times, serving after %.1f s on average and %.1f s at most\n",
            t->heals, t->heals > 0 ? (double)t->heal_ms_sum / 1e3 / (double)t->heals : 0.0,
            (double)t->heal_ms_max / 1e3);

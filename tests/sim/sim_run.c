@@ -189,6 +189,7 @@ static void collect(struct run *r)
     t.simulated_ms = t.ms_by_nodes[r->w.founders] = sim_now(r->w.sim);
     t.commits = r->w.commits;
     t.clients = clients_numbers(r->clients);
+    t.money = sim_money_numbers(r->w.money);
     t.jobs = sim_jobs_numbers(r->w.jobs);
     for (unsigned i = 0; i < SIM_COUNTS; i++) {
         t.counts[i] = sim_counted(r->w.sim, (enum sim_count)i);

@@ -5,6 +5,7 @@
 #include "sim_clients.h"
 #include "sim_faults.h"
 #include "sim_jobs.h"
+#include "sim_money.h"
 
 struct run_options {
     unsigned nodes; /* If this is 0, the seed chooses the number of nodes. */
@@ -23,6 +24,7 @@ struct totals {
     uint64_t simulated_ms, quiet_ms, commits, heals, heal_ms_sum, heal_ms_max;
     struct clients_numbers clients;
     struct sim_jobs_numbers jobs;
+    struct sim_money_numbers money;
     uint64_t counts[SIM_COUNTS];
     uint64_t passed[SIM_POINTS], crashed[SIM_POINTS];
     uint64_t cpu_us;

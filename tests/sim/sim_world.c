@@ -11,6 +11,7 @@
 #include "script/jobs/job_runner.h"
 #include "sim_frames.h"
 #include "sim_jobs.h"
+#include "sim_money.h"
 #include "sim_oracle.h"
 
 /* Further violations of the same seed are counted but not printed. */
@@ -111,11 +112,17 @@ static void on_accept(void *arg, struct env_stream *stream)
     }
 }
 
-/* tx:attempt keeps a booking from failing while the feature level is too low for jobs. */
+/* tx:attempt keeps a booking from failing while the feature level is too low for jobs. The
+ * voucher and the ruleset are for the cashiers (sim_money.h). */
 static const char policy_text[] =
     "local rules = require 'usher.rules'\n"
     "return policy { name = 'simulator', hold_ttl = '10m', hold_max = '2h',\n"
     "    rules = { rules.max_per_customer(6) },\n"
+    "    codes = { ONCE = { kind = 'voucher', amount = 700 } },\n"
+    "    rulesets = { paid = {\n"
+    "        price = function(_, _, place) return place.label < 'C' and 1001 or 1500 end,\n"
+    "        charges = { { text = 'Order fee', price = 199, per = 'order' },\n"
+    "            { text = 'Ticket fee', price = 55, per = 'ticket', refundable = false } } } },\n"
     "    hooks = { take = function(tx, order)\n"
     "        local options = { delay = tx:random(0, 1) * tx:random(2000) }\n"
     "        tx:attempt(tx.enqueue, tx, 'notify', order.id, options)\n"
@@ -129,6 +136,7 @@ void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned 
     memset(w, 0, sizeof *w);
     w->sim = sim_new(seed);
     w->jobs = sim_jobs_new(w);
+    w->money = sim_money_new(w);
     w->seed = seed;
     w->founders = founders;
     w->count = founders + spares;
@@ -274,6 +282,7 @@ void world_free(struct sim_world *w)
         world_crash(&w->nodes[i], SIM_KILL);
     }
     sim_jobs_free(w->jobs);
+    sim_money_free(w->money);
     frames_free();
     sim_free(w->sim);
     buf_free(&w->policy);

@@ -12,6 +12,7 @@ struct sim_world;
 struct oracle;
 struct job_runner;
 struct sim_jobs;
+struct sim_money;
 
 struct sim_node {
     struct sim_world *w;
@@ -55,6 +56,7 @@ struct sim_world {
     struct buf policy;
     struct oracle *oracle; /* Receives every commit. The clients own it. */
     struct sim_jobs *jobs;
+    struct sim_money *money;
     uint64_t commits; /* Number of commits seen, summed over all nodes. */
     bool verbose, quiet;
     unsigned violations;
