@@ -76,6 +76,9 @@ static int run_console(const struct console_options *co, int argc, char **argv)
  * options of `usher`. */
 static int run_script(const struct console_options *co, int argc, char **argv)
 {
+    bool dry_run = argc > 0 && strcmp(argv[0], "--dry-run") == 0;
+    argc -= dry_run;
+    argv += dry_run;
     int at = 0;
     while (at < argc && strcmp(argv[at], "--") != 0) {
         at++;
@@ -91,7 +94,7 @@ static int run_script(const struct console_options *co, int argc, char **argv)
     if (at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
         return usage_error("run", "run has no option ", argv[0]);
     }
-    return run_main(co, argc, argv);
+    return run_main(co, dry_run, argc, argv);
 }
 
 static int run_plan(const struct console_options *co, int argc, char **argv)

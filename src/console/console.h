@@ -28,8 +28,8 @@ struct console_options {
 
 /* Runs `usher COMMAND ARG...`, which sends one command and prints its response. */
 int oneshot_main(const struct console_options *o, int argc, char **argv);
-/* Runs `usher run SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input. */
-int run_main(const struct console_options *o, int argc, char **argv);
+/* Runs `usher run [--dry-run] SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input. */
+int run_main(const struct console_options *o, bool dry_run, int argc, char **argv);
 /* Runs the console line `run SCRIPT ARG...` on the console's connection. Returns the script's exit
  * status, or -1 with `e` set. */
 struct buf;

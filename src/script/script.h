@@ -144,6 +144,17 @@ void scripts_prompt(struct scripts *s, struct buf *out);
 struct task *scripts_run(struct session *x, struct span name, struct span text,
                          const struct span *args, size_t args_count, const struct task_events *on,
                          void *arg);
+/* A script as a client sends it. */
+struct client_script {
+    struct span name, text;
+    struct span modules; /* A bundle of the files that it can require, or empty. */
+    const struct span *args;
+    size_t args_count;
+    bool dry_run; /* Run it on a copy of the state. */
+};
+/* Like scripts_run(), but the script can also require its modules and `usher.script`. */
+struct task *scripts_run_client(struct session *x, const struct client_script *script,
+                                const struct task_events *on, void *arg);
 void scripts_kill(struct task *t, const char *why); /* done() is called later. */
 /* Applies flow control. A paused task runs until its next output and then waits. */
 void scripts_pause(struct task *t, bool paused);

@@ -35,6 +35,7 @@ struct scripts {
     struct vm *vms, *shipped; /* All Lua states, and the one with the built-in commands. */
     bool sweep;               /* A retired VM may be ready to close. */
     size_t sessions;          /* Number of open sessions. */
+    unsigned dry_runs;        /* Number of copies of the state that scripts have. */
     uint64_t errors;          /* Number of errors in all VMs, including closed ones. */
 
     struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */

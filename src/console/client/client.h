@@ -74,9 +74,9 @@ unsigned client_sessions(const struct client *c);
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
 /* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
-int client_run(struct client *c, struct span name, struct span text, size_t argc,
-               const struct span *argv, const struct client_hooks *hooks, struct error *e,
-               struct buf *traceback);
+struct client_script;
+int client_run(struct client *c, const struct client_script *script,
+               const struct client_hooks *hooks, struct error *e, struct buf *traceback);
 
 /* ---- Between statements ---- */
 

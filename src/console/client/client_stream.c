@@ -18,6 +18,7 @@
 
 #include "base/mem.h"
 #include "console/client/client_impl.h"
+#include "script/script.h"
 
 #define COMPLETE_MS     1500
 #define SESSION_MS      10000
@@ -362,25 +363,30 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
     }
 }
 
-int client_run(struct client *c, struct span name, struct span text, size_t argc,
-               const struct span *argv, const struct client_hooks *hooks, struct error *e,
-               struct buf *traceback)
+int client_run(struct client *c, const struct client_script *script,
+               const struct client_hooks *hooks, struct error *e, struct buf *traceback)
 {
     error_clear(e);
     if (client_session(c, e) != 0) {
         return -1;
     }
-    const char **texts = mem_must_alloc((argc + 3) * sizeof *texts);
-    size_t *lens = mem_must_alloc((argc + 3) * sizeof *lens);
-    texts[0] = "USHER.RUN", lens[0] = strlen("USHER.RUN");
-    texts[1] = name.data, lens[1] = name.len;
-    texts[2] = text.data, lens[2] = text.len;
-    for (size_t i = 0; i < argc; i++) {
-        texts[3 + i] = argv[i].data;
-        lens[3 + i] = argv[i].len;
+    const char **texts = mem_must_alloc((script->args_count + 5) * sizeof *texts);
+    size_t *lens = mem_must_alloc((script->args_count + 5) * sizeof *lens), n = 1;
+    texts[0] = "USHER.RUN";
+    if (script->dry_run || script->modules.len > 0) { /* Older nodes reject this verb. */
+        texts[0] = "USHER.SCRIPT";
+        texts[1] = script->dry_run ? "dry-run" : "live", lens[1] = strlen(texts[1]);
+        texts[2] = script->modules.len > 0 ? script->modules.data : "";
+        lens[2] = script->modules.len;
+        n = 3;
     }
-    int status =
-        send_args(c, argc + 3, texts, lens, e) == 0 ? read_stream(c, hooks, e, traceback) : -1;
+    lens[0] = strlen(texts[0]);
+    texts[n] = script->name.data, lens[n++] = script->name.len;
+    texts[n] = script->text.data, lens[n++] = script->text.len;
+    for (size_t i = 0; i < script->args_count; i++) {
+        texts[n] = script->args[i].data, lens[n++] = script->args[i].len;
+    }
+    int status = send_args(c, n, texts, lens, e) == 0 ? read_stream(c, hooks, e, traceback) : -1;
     mem_free(texts);
     mem_free(lens);
     return status;

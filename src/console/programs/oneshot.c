@@ -18,6 +18,8 @@
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 #include "console/terminal/terminal_io.h"
+#include "policy/engine/bundles/bundle_files.h"
+#include "script/script.h"
 
 struct arguments {
     struct buf *texts;
@@ -432,6 +434,30 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
     return code;
 }
 
+/* Sends the script named argv[0] with the neighboring files that it requires, and returns its exit
+ * status. */
+static int send_script(struct client *client, struct client_script script, char **argv,
+                       const struct client_hooks *hooks, struct error *e, struct buf *traceback)
+{
+    struct buf modules = BUF_INIT;
+    int status = EXIT_USAGE;
+    for (size_t i = 0; i < script.args_count && !script.dry_run; i++) {
+        if (span_is(script.args[i], "--dry-run")) {
+            (void)fputs("warning: --dry-run after the script's name is passed to the script, and "
+                        "its commands are real; for a dry run, use `usher run --dry-run SCRIPT`\n",
+                        stderr);
+        }
+    }
+    bool from_stdin = strcmp(argv[0], "-") == 0;
+    if (from_stdin || script_modules_read(argv[0], script.text, &modules, e) == 0) {
+        script.name = span_of(from_stdin ? "stdin" : argv[0]);
+        script.modules = buf_span(&modules);
+        status = client_run(client, &script, hooks, e, traceback);
+    }
+    buf_free(&modules);
+    return status;
+}
+
 int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
                           char **argv, struct error *e, struct buf *traceback)
 {
@@ -440,15 +466,17 @@ int run_script_in_console(struct client *client, const struct client_hooks *hook
     int status = EXIT_FAILED;
     if (read_script(argv[0], &script, e) == 0 &&
         script_arguments(&args, argc - 1, argv + 1, e) == 0) {
-        status = client_run(client, span_of(argv[0]), buf_span(&script), args.count, args.spans,
-                            hooks, e, traceback);
+        const struct client_script sent = { .text = buf_span(&script),
+                                            .args = args.spans,
+                                            .args_count = args.count };
+        status = send_script(client, sent, argv, hooks, e, traceback);
     }
     buf_free(&script);
     arguments_free(&args);
     return status;
 }
 
-int run_main(const struct console_options *o, int argc, char **argv)
+int run_main(const struct console_options *o, bool dry_run, int argc, char **argv)
 {
     struct error e;
     error_clear(&e);
@@ -467,8 +495,14 @@ int run_main(const struct console_options *o, int argc, char **argv)
                                             .arg = render,
                                             .interrupts = interrupt_counter(),
                                             .wake_fd = interrupt_fd() };
-        status = client_run(client, span_of(strcmp(argv[0], "-") == 0 ? "stdin" : argv[0]),
-                            buf_span(&script), args.count, args.spans, &hooks, &e, &traceback);
+        const struct client_script sent = { .text = buf_span(&script),
+                                            .args = args.spans,
+                                            .args_count = args.count,
+                                            .dry_run = dry_run };
+        status = send_script(client, sent, argv, &hooks, &e, &traceback);
+        if (dry_run) {
+            (void)fputs("dry run: nothing was changed\n", stderr);
+        }
         interrupt_release();
     } else {
         status = exit_status_of(e.code);

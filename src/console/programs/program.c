@@ -107,7 +107,7 @@ static const struct usage {
       "usher node --id N [--config PROFILE] [--file config.lua] [--data DIR] [--no-console] "
       "[--user NAME] [--found] [--rebuild] [--shift-ports N]\n" },
     { "console", "usher console [ADDR] [-c COMMAND]... [-w table|json|lua|csv]\n" },
-    { "run", "usher run SCRIPT.lua [ARG...] [--at ADDR] [-w FORMAT] [-- ARG...]\n" },
+    { "run", "usher run [--dry-run] SCRIPT.lua [ARG...] [--at ADDR] [-w FORMAT] [-- ARG...]\n" },
     { "", "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists "
           "them)\n" },
     { "demo", "usher demo [--config PROFILE] [--file config.lua]   start a local cluster with a "

@@ -124,6 +124,8 @@ static const struct resp_verb verbs[] = {
     { "USHER.SESSION", 1, 0, ACCESS_OPERATOR, 0, console_session, "USHER.SESSION" },
     { "USHER.LINE", 2, 4, ACCESS_OPERATOR, 0, console_statement, "USHER.LINE TEXT [ID [again]]" },
     { "USHER.RUN", 3, 0, ACCESS_OPERATOR, 0, console_statement, "USHER.RUN NAME TEXT ARG..." },
+    { "USHER.SCRIPT", 5, 0, ACCESS_OPERATOR, 0, console_statement,
+      "USHER.SCRIPT live|dry-run MODULES NAME TEXT ARG..." },
     { "USHER.COMPLETE", 2, 2, ACCESS_OPERATOR, 0, console_statement, "USHER.COMPLETE TEXT" },
     { "USHER.KILL", 1, 0, ACCESS_OPERATOR, 0, console_kill, "USHER.KILL" },
     { "USHER.PROMPT", 1, 0, ACCESS_OPERATOR, 0, console_prompt, "USHER.PROMPT" },

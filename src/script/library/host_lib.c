@@ -10,6 +10,7 @@
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
+#include "script/library/client_script.h"
 #include "script/library/library.h"
 #include "script/output_files.h"
 #include "script/tasks/task.h"
@@ -414,5 +415,7 @@ int script_push_host(lua_State *L)
         { NULL, NULL },
     };
     luaL_newlib(L, functions);
+    lua_pushvalue(L, -1);
+    lua_setfield(L, LUA_REGISTRYINDEX, SCRIPT_HOST_KEY);
     return 1;
 }

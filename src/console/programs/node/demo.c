@@ -32,6 +32,7 @@
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 #include "script/config.h"
+#include "script/script.h"
 
 #define DEMO_NODES_MAX 9
 #define DEMO_PORT_STEP 10
@@ -332,8 +333,11 @@ static int import_cinema(struct client *client, struct error *e)
     const struct client_hooks hooks = { .output = print_output, .wake_fd = -1 };
     format_show_date(show_date);
     struct span args[] = { span_make(data->text, data->len), span_of(show_date) };
-    int status = client_run(client, span_of("import-cinema.lua"),
-                            span_make(script->text, script->len), 2, args, &hooks, e, &traceback);
+    const struct client_script import = { .name = span_of("import-cinema.lua"),
+                                          .text = span_make(script->text, script->len),
+                                          .args = args,
+                                          .args_count = 2 };
+    int status = client_run(client, &import, &hooks, e, &traceback);
     buf_free(&traceback);
     if (status == 0) {
         return 0;

@@ -4,6 +4,7 @@
  *   USHER.SESSION                 starts a session with its own globals and returns +OK
  *   USHER.LINE text [id [again]]  runs one console line; a command uses `id` as its request ID
  *   USHER.RUN name text arg...    runs a whole script
+ *   USHER.SCRIPT mode modules name text arg...    the same, with modules or as a dry run
  *   USHER.COMPLETE text           lists the completions for the end of a line
  *   USHER.KILL                    stops the running statement; has no response of its own
  *   USHER.PROMPT                  returns the node information shown in the prompt
@@ -90,6 +91,20 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 static const struct task_events events = { .output = on_output, .done = on_done };
 
 /* Starts the task for a USHER.LINE, USHER.COMPLETE or USHER.RUN request. */
+/* Starts the script of USHER.RUN or USHER.SCRIPT. Any mode but "live" is a dry run. */
+static struct task *start_script(struct resp_conn *c, const struct resp_request *req)
+{
+    bool has_mode = text_ieq(req->argv[0], span_of("USHER.SCRIPT"));
+    size_t name = has_mode ? 3 : 1;
+    const struct client_script script = { .name = req->argv[name],
+                                          .text = req->argv[name + 1],
+                                          .modules = has_mode ? req->argv[2] : SPAN_EMPTY,
+                                          .args = req->argv + name + 2,
+                                          .args_count = req->argc - name - 2,
+                                          .dry_run = has_mode && !span_is(req->argv[1], "live") };
+    return scripts_run_client(c->session, &script, &events, c);
+}
+
 static void start_statement(struct resp_conn *c, struct resp_request *req)
 {
     struct task *t;
@@ -103,8 +118,7 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     } else if (text_ieq(req->argv[0], span_of("USHER.COMPLETE"))) {
         t = scripts_complete(c->session, req->argv[1], &events, c);
     } else {
-        t = scripts_run(c->session, req->argv[1], req->argv[2], req->argv + 3, req->argc - 3,
-                        &events, c);
+        t = start_script(c, req);
     }
     if (t == NULL) {
         struct error e;

@@ -27,7 +27,7 @@ struct bundle_file {
 };
 
 struct files {
-    const char *kind; /* "policy" or "plugin". */
+    const char *kind; /* "policy", "plugin" or "script". */
     const char *path; /* The folder or single file, as the user gave it. */
     const char *root; /* The folder that the names are relative to. */
     struct bundle_file *list;
@@ -210,11 +210,11 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
 }
 
 /* Adds the modules that file `i` names in its `require` calls. */
-static int add_required(struct files *f, size_t i, struct error *e)
+static int add_required(struct files *f, struct span text, struct error *e)
 {
     int code = 0;
-    const char *at = (const char *)f->list[i].text.data;
-    const char *end = at + f->list[i].text.len;
+    const char *at = text.data;
+    const char *end = text.len > 0 ? at + text.len : at;
     while (code == 0 && at != NULL && at < end) {
         const char *name = NULL;
         at = memmem(at, (size_t)(end - at), "require", 7);
@@ -234,7 +234,7 @@ static int read_single_file(struct files *f, const char *path, struct error *e)
 {
     int code = add_file(f, path, "policy.lua", e);
     for (size_t i = 0; code == 0 && i < f->count; i++) {
-        code = add_required(f, i, e);
+        code = add_required(f, buf_span(&f->list[i].text), e);
     }
     return code;
 }
@@ -314,6 +314,26 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
     struct files f = { .kind = "policy", .path = path, .root = S_ISDIR(s.st_mode) ? path : folder };
     int code = S_ISDIR(s.st_mode) ? read_folder(&f, e) : read_single_file(&f, path, e);
     if (code == 0) {
+        code = make_bundle(&f, bundle, e);
+    }
+    files_free(&f);
+    mem_free(folder);
+    return code;
+}
+
+int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e)
+{
+    const char *slash = strrchr(path, '/');
+    char *folder = slash != NULL ? mem_strndup(path, (size_t)(slash - path)) : mem_strndup(".", 1);
+    if (folder == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    struct files f = { .kind = "script", .path = path, .root = folder };
+    int code = add_required(&f, text, e);
+    for (size_t i = 0; code == 0 && i < f.count; i++) {
+        code = add_required(&f, buf_span(&f.list[i].text), e);
+    }
+    if (code == 0 && f.count > 0) {
         code = make_bundle(&f, bundle, e);
     }
     files_free(&f);

@@ -1,0 +1,48 @@
+--- Prepares a script that a client has sent (docs/guides/scripts.md): its `require`, and its dry run.
+
+--- What src/script/library/client_script.c provides. client_script.h describes the functions.
+---@class ClientScriptContext
+---@field host table The VM's host functions, which script_runtime.lua lists.
+---@field chunks table The functions of src/sandbox/chunks.h.
+---@field globals table The script's globals.
+---@field modules table<string, string> The neighboring files that the script requires, by path.
+---@field dry_run boolean
+---@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil
+---@field copy_state function
+---@field copy_call function
+---@field send_batch function
+
+--- Returns the script's `require`, which adds `usher.script` and the script's neighbors to the built-in libraries.
+---@param context ClientScriptContext
+local function script_require(context)
+    local require_library, loaded, loading = context.globals.require, {}, {}
+    local folder = context.globals.arg[0]:match "^.*/" or ""
+    return function(name)
+        if loaded[name] ~= nil then return loaded[name] end
+        if name == "usher.script" then
+            loaded[name] = require "node.script_tools"(context)
+            return loaded[name]
+        end
+        local path = tostring(name):gsub("%.", "/")
+        local file = context.modules[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"
+        if not context.modules[file] or name == "cjson" or name == "cjson.safe" then
+            local found, library = pcall(require_library, name)
+            if found then return library end
+            error(("%s; to load the file %s.lua next to the script, write its name as a literal string")
+                :format(library, path), 2)
+        end
+        if loading[name] then error(("module '%s' requires itself, or failed to load earlier"):format(name), 2) end
+        loading[name] = true
+        local module = context.chunks.compile(context.modules[file], folder .. file, context.globals)(name)
+        loaded[name] = module == nil or module
+        return loaded[name]
+    end
+end
+
+--- Prepares the script and then calls run(...), which runs it.
+---@param context ClientScriptContext
+return function(context, run, ...)
+    context.globals.require = script_require(context)
+    if context.dry_run then require "node.dry_run"(context) end
+    return run(...)
+end

@@ -1,0 +1,74 @@
+--- Turns the VM of a client script into a dry run. Transaction commands run on a copy of the state. Everything else
+--- that could have an effect is listed and skipped.
+
+--- The built-in node commands that only read. They run on the node, so they do not see the dry run's changes.
+local READ_ONLY = {}
+for name in ("commands config health help is-leader leader log nodes ps sales search status takings whoami")
+    :gmatch "%S+" do
+    READ_ONLY[name], READ_ONLY["usher:" .. name] = true, true
+end
+
+local COLUMNS = '["action","command","changes"]'
+local WORD_CHARACTERS_MAX = 200
+
+--- Formats arguments as a command line. A long or binary argument is replaced by its size.
+local function command_line(...)
+    local words = table.pack(...)
+    for i = 1, words.n do
+        local word = tostring(words[i])
+        if (utf8.len(word) or math.huge) > WORD_CHARACTERS_MAX then
+            word = ("<%d bytes>"):format(#word)
+        elseif word == "" or word:find "[%s'\"\\]" then
+            word = "'" .. word:gsub("'", [['\'']]) .. "'"
+        end
+        words[i] = word
+    end
+    return table.concat(words, " ", 1, words.n)
+end
+
+--- Copies the state, after waiting until this node has every write that was acknowledged before.
+local function copy_state(context)
+    local result, message, code, hint = context.host.call("usher:events", "--linearizable")
+    if result then result, message, code, hint = context.host.call("usher:events") end
+    if result then result, message, code, hint = context.copy_state() end
+    return result or error({ code = code, message = message, hint = hint }, 0)
+end
+
+---@param context ClientScriptContext
+return function(context)
+    local host, copy = context.host, copy_state(context)
+    local call_node = host.call
+
+    local function list(action, changes, ...)
+        host.emit("columns", COLUMNS, "")
+        host.emit("row", json.encode { action = action, command = command_line(...), changes = changes }, "")
+    end
+
+    function host.call(name, ...)
+        local kind = context.command_kind(name)
+        if kind == "built-in" and READ_ONLY[name] then return call_node(name, ...) end
+        if kind == "built-in" or kind == "custom" then
+            list("skip", "", name, ...)
+            return { dry_run = true }
+        end
+        local outcome, message, code, hint = context.copy_call(copy, name, ...)
+        if not outcome then return nil, message, code, hint end
+        if outcome.changes then list("write", outcome.changes, name, ...) end
+        return outcome.response
+    end
+
+    function host.http(method, url)
+        list("skip", "", "http", method, url)
+        return 200, "", ""
+    end
+
+    function host.mail(_, _, _, _, ...)
+        list("skip", "", "mail", ...)
+        return true
+    end
+
+    function host.append(file, text)
+        list("skip", "", "append", file, text)
+        return true
+    end
+end

@@ -1,0 +1,243 @@
+--- Implements the module `usher.script` for client scripts. script_types.lua documents it for users.
+local BATCH_COMMANDS = 500 -- The most commands that are sent at once.
+local RETRY_MS = 30000
+local BAR_WIDTH = 30
+local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
+
+local function reject(hint, message, ...) error({ code = "BADARG", message = message:format(...), hint = hint }, 0) end
+
+-- ---- Arguments ----
+
+local TYPES = {
+    string = tostring,
+    int = function(text) return math.tointeger(tonumber(text:match "^%-?%d+$" or "")) end,
+    file = function(text) return text:find "[\r\n]" and text or nil end,
+    bool = function() return true end,
+}
+local EXPECTED = { int = "a whole number", file = "the text of a file; write @FILE" }
+
+local function label(argument, is_option)
+    local name = argument.meta or argument[1]:upper()
+    if not is_option then return argument[2] == "file" and "@" .. name or name end
+    return "--" .. argument[1] .. (argument[2] == "bool" and "" or " " .. name)
+end
+
+--- Returns the usage line and the whole help text of a declaration.
+local function help_text(name, declaration)
+    local usage, lines = { "usage: usher run [--dry-run]", name }, {}
+    for _, group in ipairs { "args", "options" } do
+        for _, argument in ipairs(declaration[group] or {}) do
+            local shown = label(argument, group == "options")
+            local optional = group == "options" or argument.optional or argument.default ~= nil
+            usage[#usage + 1] = optional and "[" .. shown .. "]" or shown
+            lines[#lines + 1] = ("  %-20s %s%s\n"):format(shown, argument.help or "",
+                argument.default ~= nil and (" (default: %s)"):format(argument.default) or "")
+        end
+    end
+    local line = table.concat(usage, " ")
+    return line, ("%s\n%s\n%s"):format(line, declaration.summary or "", table.concat(lines))
+end
+
+local function parse_arguments(words, declaration, usage)
+    local values, options, positions, position, i = {}, {}, declaration.args or {}, 0, 1
+    for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end
+    while words[i] do
+        local word = words[i]
+        local name, text = word:match "^(%-%-%a[%w-]*)=(.*)$"
+        name = name or word:match "^%-%-%a[%w-]*$"
+        local argument = options[name]
+        if name == "--dry-run" and not argument then
+            reject(usage, "--dry-run must come before the script's name; nothing was done")
+        elseif name and not argument then
+            reject(usage, "the script has no option %s", name)
+        elseif not name then
+            position, text = position + 1, word
+            argument = positions[position] or reject(usage, "the script got too many arguments")
+        elseif argument[2] == "bool" then
+            text = text and reject(usage, "%s takes no value", name)
+        elseif not text then
+            i = i + 1
+            text = words[i] or reject(usage, "%s needs a value", name)
+        end
+        values[argument[1]:gsub("-", "_")] = TYPES[argument[2]](text)
+            or reject(usage, "%s must be %s", name or label(argument), EXPECTED[argument[2]])
+        i = i + 1
+    end
+    for _, group in ipairs { "args", "options" } do
+        for _, argument in ipairs(declaration[group] or {}) do
+            local key = argument[1]:gsub("-", "_")
+            if values[key] == nil then values[key] = argument.default end
+            if values[key] == nil and group == "args" and not argument.optional then
+                reject(usage, "the argument %s is missing", label(argument))
+            end
+        end
+    end
+    return values
+end
+
+-- ---- Tables ----
+
+local function trim(text) return text:find "^%s" and text:match "^%s*(.*%S)" or text:match "^.*%S" end
+
+--- Returns the position of each column by its normalized name, or nil unless the row has all required names.
+local function header_of(cells, required)
+    local positions, repeated = {}, nil
+    for i, cell in ipairs(cells) do
+        local name = (trim(cell) or ""):lower():gsub("[ -]", "_")
+        repeated = name ~= "" and positions[name] and name or repeated
+        positions[name] = i
+    end
+    positions[""] = nil
+    for _, name in ipairs(required) do
+        if not positions[name] then return nil end
+    end
+    return repeated and reject("rename one of them", "two columns are named `%s`", repeated) or positions
+end
+
+--- Finds the header, which may follow a title. Returns all rows, the header's position, and its columns.
+local function find_header(text, required)
+    local problem
+    for _, separator in ipairs { false, ",", ";", "\t" } do
+        local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
+        problem = problem or not separator and message
+        for i = 1, math.min(#(rows or {}), 20) do
+            local columns = header_of(rows[i], required)
+            if columns then return rows, i, columns end
+        end
+    end
+    reject(nil, "%s", problem or "the file needs a header row with the columns " .. table.concat(required, ", "))
+end
+
+local function read_rows(text, required)
+    local rows, header, columns = find_header(text, required)
+    local records, width = {}, #rows[header]
+    for i = header + 1, #rows do
+        local cells, record = rows[i], {}
+        for name, position in pairs(columns) do record[name] = trim(cells[position] or "") end
+        if #cells > width and table.concat(cells, "", width + 1):find "%S" then
+            reject("put quotes around text that contains the separator", "data row %d has too many cells", #records + 1)
+        end
+        for _, name in ipairs(next(record) and required or {}) do
+            if not record[name] then reject(nil, "data row %d: the cell `%s` is empty", #records + 1, name) end
+        end
+        records[#records + 1], rows[i] = next(record) and record or nil, false
+    end
+    return records
+end
+
+-- ---- Batches ----
+
+--- Returns a command's arguments as strings. If `id` is given, it becomes the request ID unless the command has one.
+local function command_words(command, id)
+    local words, offset = { command[1] }, 0
+    for i = 2, id and #command or 0 do
+        local word = command[i]
+        if word == "--" then break end
+        if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
+    end
+    if id then words[2], words[3], offset = "--request", id, 2 end
+    for i = 2, #command do
+        local word = command[i]
+        words[i + offset] = type(word) == "string" and word or type(word) == "table" and json.encode(word)
+            or tostring(word)
+    end
+    return words
+end
+
+local function to_outcome(response, message, code, hint)
+    return { response = response, message = message, code = code, hint = hint }
+end
+
+--- Sends writes at once and returns their outcomes in order. While the cluster cannot decide some of them, for example
+--- during an election, it sends those again with the same request IDs.
+local function send_writes(context, writes)
+    local outcomes, positions, deadline = {}, {}, context.host.now() + RETRY_MS
+    while #writes > 0 do
+        local responses, message, code = context.send_batch(writes)
+        for _, outcome in ipairs(responses or error({ code = code, message = message }, 0)) do
+            local at = positions[outcome.position] or outcome.position
+            local was_unknown = outcomes[at] and outcomes[at].code == "UNKNOWN"
+            if not (was_unknown and TEMPORARY[outcome.code]) then outcomes[at] = outcome end
+        end
+        local again, again_positions = {}, {}
+        for i = 1, context.host.now() < deadline and #writes or 0 do
+            local at = positions[i] or i
+            if TEMPORARY[outcomes[at].code] then again[#again + 1], again_positions[#again + 1] = writes[i], at end
+        end
+        writes, positions = again, again_positions
+        if #writes > 0 then context.host.sleep(50) end
+    end
+    return outcomes
+end
+
+local function run_batch(context, commands, on_result)
+    local prefix, failures, first = "", {}, 1
+    for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end -- It starts each request ID.
+    while first <= #commands do
+        local writes, last, kinds = {}, context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands), {}
+        for i = first, last do
+            local name = commands[i][1]
+            kinds[name] = kinds[name] or context.command_kind(name)
+            if kinds[name] ~= "write" then break end
+            writes[#writes + 1] = command_words(commands[i], prefix .. i)
+        end
+        local outcomes = #writes > 0 and send_writes(context, writes)
+            or { to_outcome(context.host.call(table.unpack(command_words(commands[first])))) }
+        for _, outcome in ipairs(outcomes) do
+            local hint = outcome.hint ~= "" and outcome.hint or nil
+            if outcome.code then
+                outcome.position, outcome.hint = first, hint
+                failures[#failures + 1] = outcome
+            end
+            if on_result then on_result(first, outcome.response, outcome.message, outcome.code, hint) end
+            first = first + 1
+        end
+    end
+    return failures
+end
+
+-- ---- The module ----
+
+---@param context ClientScriptContext
+---@return ScriptModule
+return function(context)
+    local host, words, shown = context.host, context.globals.arg, nil
+    local M = { dry_run = context.dry_run, rows = read_rows }
+
+    function M.arguments(declaration)
+        for _, group in ipairs { "args", "options" } do
+            for _, argument in ipairs(declaration[group] or {}) do
+                if type(argument) ~= "table" or type(argument[1]) ~= "string" or not TYPES[argument[2]] then
+                    error('declare an argument as { "NAME", "string" }; the other types are int, bool and file', 2)
+                end
+            end
+        end
+        local usage, help = help_text(words[0], declaration)
+        for _, word in ipairs(words) do
+            if word == "--help" or word == "-h" then
+                host.emit("out", help, "")
+                host.exit(0)
+            end
+        end
+        return parse_arguments(words, declaration, usage)
+    end
+
+    function M.batch(commands, on_result)
+        for i = 1, #commands do
+            if type(commands[i]) ~= "table" or type(commands[i][1]) ~= "string" then
+                error(('command %d of the batch must be a list such as { "cancel", id }'):format(i), 2)
+            end
+        end
+        return run_batch(context, commands, on_result)
+    end
+
+    function M.progress(done, total, text)
+        local filled = total > 0 and math.floor(math.max(0, math.min(done, total)) * BAR_WIDTH / total) or BAR_WIDTH
+        if filled == shown then return end
+        shown = filled < BAR_WIDTH and filled or nil
+        host.emit("progress", ("[%s%s] %s/%s%s%s"):format(("#"):rep(filled), ("."):rep(BAR_WIDTH - filled), done, total,
+            text and " " .. text or "", shown and "" or "\n"), "")
+    end
+
+    return M
+end

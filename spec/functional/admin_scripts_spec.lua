@@ -1,0 +1,157 @@
+--- Dry runs, modules, declared arguments, batches, and the shipped scripts that read CSV files.
+local cluster = require "spec.support.cluster"
+local json = require "cjson"
+
+describe("an admin script", function()
+    local c
+
+    setup(function()
+        c = cluster.new { n = 1, profile = 'mail = { relay = "smtp://localhost:' .. cluster.free_port()
+            .. '", from = "desk@venue.example" }' }
+        c:must(1, "add-chart", "hall", '[{"row":"A","seats":500},{"row":"B","seats":500}]')
+    end)
+    teardown(function() c:close() end)
+
+    local function file(name, text)
+        cluster.write(c.dir .. "/" .. name, text)
+        return c.dir .. "/" .. name
+    end
+
+    local function succeeds(...)
+        local status, out, err = c:run("run", ...)
+        assert.equal(0, status, out .. err)
+        return out, err
+    end
+
+    local function fails_with(text, ...)
+        local status, out, err = c:run("run", ...)
+        assert.not_equal(0, status, out)
+        assert.truthy((out .. err):find(text, 1, true), out .. err)
+    end
+
+    local function dry_run(...)
+        local rows = {}
+        for line in succeeds("-w", "json", "--dry-run", ...):gmatch "[^\n]+" do rows[#rows + 1] = json.decode(line) end
+        return rows
+    end
+
+    local function booked(event) return c:json(1, "event", event).counts.booked end
+
+    it("lists in a dry run exactly the 1,000 cancellations that it then makes", function()
+        c:must(1, "add-event", "full", "hall")
+        local fill = file("fill.lua", [[local commands = {}
+            for i = 1, 500 do commands[i] = { "book", "full", arg[1] .. i, arg[1] .. i } end
+            assert(#require("usher.script").batch(commands) == 0)]])
+        succeeds(fill, "A")
+        c:must(1, "snapshot") -- The copy must combine the snapshot with the log.
+        succeeds(fill, "B")
+        local cancel = file("cancel.lua", [[local commands = {}
+            for order in usher.each("orders", { event = "full", status = "booked" }) do
+                commands[#commands + 1] = { "cancel", order.order }
+            end
+            assert(#require("usher.script").batch(commands) == 0)
+            assert(usher.event("full").counts.booked == 0)]])
+        local before = c:must(1, "orders", "--event", "full", "--limit", "1000")
+        local listed = dry_run(cancel)
+        assert.equal(before, c:must(1, "orders", "--event", "full", "--limit", "1000"))
+        assert.equal(1000, booked "full")
+
+        succeeds(cancel)
+        local done = {}
+        for _, order in ipairs(c:json(1, "orders", "--event", "full", "--status", "cancelled", "--limit", "1000")) do
+            done[#done + 1] = order.order and { action = "write", command = "cancel " .. order.order,
+                changes = ("full:%s booked -> free"):format(order.seats[1].seat) }
+        end
+        assert.equal(1000, #done)
+        assert.same(done, listed)
+    end)
+
+    it("skips http, mail, append and node commands in a dry run", function()
+        local url = "http://localhost:" .. cluster.free_port() .. "/sales"
+        local rows = dry_run(file("effects.lua", [[assert(require("usher.script").dry_run)
+            assert(http { url = arg[1], body = "x" }.status == 200)
+            assert(mail { to = "ann@example.org", subject = "Hi", text = "Hi" })
+            assert(append("out.txt", "two words"))
+            assert(usher.snapshot().dry_run and usher.call("usher:drain").dry_run)
+            assert(not usher.status().dry_run)]]), url)
+        local commands = {}
+        for i, row in ipairs(rows) do commands[i] = row.action .. " " .. row.command end
+        assert.same({ "skip http POST " .. url, "skip mail ann@example.org", "skip append out.txt 'two words'",
+            "skip snapshot", "skip usher:drain" }, commands)
+    end)
+
+    it("gets the rejections and the repeated results of a real run in a dry run", function()
+        c:must(1, "add-event", "again", "hall")
+        local script = file("again.lua", [[local first = assert(usher.call("best", "again", "ann", 2, "--request", "x"))
+            assert(usher.call("best", "again", "ann", 2, "--request", "x").order == first.order)
+            assert(select(3, usher.book("again", "bob", first.seats[1].seat)) == "TAKEN")]])
+        assert.equal(1, #dry_run(script))
+        succeeds(script)
+    end)
+
+    it("warns about --dry-run after its name, and still passes it on", function()
+        c:must(1, "add-event", "late", "hall")
+        local script = file("late.lua", 'print(arg[1]) assert(usher.book("late", "ann", "A1"))')
+        local out, err = succeeds(script, "--dry-run")
+        assert.equal("--dry-run\n", out)
+        assert.truthy(err:find "^warning: %-%-dry%-run", err)
+        assert.equal(1, booked "late")
+    end)
+
+    it("requires its neighbors, and has no new globals", function()
+        file("first.lua", 'loads = (loads or 0) + 1 return require "second" + #usher.charts()')
+        file("second.lua", "return 41")
+        file("broken.lua", "\nerror 'on purpose'")
+        assert.truthy(succeeds(file("main.lua", [[assert(script == nil and progress == nil and batch == nil)
+            print(require "first" > 41, require "first" > 41, loads)]])):find "^true\ttrue\t1\n$")
+        fails_with("broken.lua:2: on purpose", file("uses.lua", 'require "broken"'))
+        fails_with("lacks.lua:1:", file("lacks.lua", 'local x = require "absent"'))
+    end)
+
+    it("declares its arguments", function()
+        local script = file("args.lua", [[local request = require("usher.script").arguments { summary = "Counts.",
+            args = { { "event", "string" } },
+            options = { { "max-rows", "int", default = 3, help = "the limit" }, { "yes", "bool" } } }
+            print(request.event, request.max_rows, request.yes)]])
+        assert.equal("1\t3\tnil\n", (succeeds(script, "1")))
+        assert.equal("1\t7\ttrue\n", (succeeds(script, "--max-rows=7", "1", "--yes")))
+        assert.truthy(succeeds(script, "--help"):find "EVENT %[%-%-max%-rows MAX%-ROWS%] %[%-%-yes%]\nCounts")
+        fails_with("EVENT is missing", script)
+        fails_with("whole number", script, "1", "--max-rows", "x")
+        fails_with("too many", script, "1", "2")
+        fails_with("must come before", script, "1", "--dry-run")
+    end)
+
+    it("runs a batch in order, reports its failures and shows progress", function()
+        c:must(1, "add-event", "batch", "hall")
+        local out, err = succeeds(file("batch.lua", [[local script = require "usher.script"
+            local failures = script.batch({ { "book", "batch", "ann", "A1" }, { "book", "batch", "bob", "A1" },
+                { "event", "batch" }, { "book", "batch", "bob", "A2" } }, function(position, response)
+                    if position == 3 then print(response.counts.booked) end
+                    script.progress(position, 4, "steps")
+                end)
+            print(#failures, failures[1].position, failures[1].code)]]))
+        assert.equal("1\n1\t2\tTAKEN\n", out)
+        assert.truthy(err:find "%[#+%] 4/4 steps\n$", err)
+    end)
+
+    it("creates a season and imports its bookings", function()
+        local season = "@" .. file("season.csv", "Spring season\n\nEvent;Title;Start\ns1;Tosca;2031-05-01 19:30\n;;\n")
+        local function create(csv) return "lua/scripts/create-season.lua", csv, "--chart=hall", "--currency=EUR" end
+        fails_with("data row 2", create("@" .. file("bad.csv", "event,start\ns1,2031-05-01 19:30\ns2,soon\n")))
+        assert.equal("events created: 1, already there: 0\n", (succeeds(create(season))))
+        assert.equal("events created: 0, already there: 1\n", (succeeds(create(season))))
+        assert.equal("Tosca", c:json(1, "event", "s1").attributes.title)
+
+        local import, header = "lua/scripts/import-bookings.lua", "event,customer,seats,price,Booked at,method\n"
+        local rows = header .. 's1,ann,A1 A2,"35,50",2021-03-04 10:00,cash\n'
+        fails_with("data row 2", import, "@" .. file("bad.csv", rows .. "s1,bob,A3,1.234,2021-03-04 10:00,\n"))
+        assert.equal(0, booked "s1")
+        succeeds(import, "@" .. file("bookings.csv", rows), "--zone", "Europe/Berlin")
+        local order = c:json(1, "orders", "--event", "s1")[1]
+        local payment = c:json(1, "ledger", order.order)[1]
+        assert.same({ 3550, 3550, "cash", 1614848400000 }, { order.price, order.paid, payment.method, payment.time })
+        fails_with("imported: 1, already there: 1, rejected: 1", import,
+            "@" .. file("more.csv", rows .. "s1,bob,A2,1,2021-03-04 10:00,\ns1,cy,A3,0,2021-03-04 10:00,\n"))
+    end)
+end)

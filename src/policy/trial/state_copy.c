@@ -1,0 +1,180 @@
+/* Runs commands on a copy of the state. Each write is a log entry that commits immediately. */
+#include "policy/trial/state_copy.h"
+
+#include "store/effects/effect.h"
+
+#define EXPIRE_BATCH 256
+
+int state_copy_open(struct state_copy *c, const struct policy_options *o, struct error *e)
+{
+    c->registry = registry_new();
+    return c->registry != NULL ? policy_new(o, c->registry, &c->policy, e)
+                               : error_set(e, ERR_NOMEM, "out of memory");
+}
+
+void state_copy_close(struct state_copy *c)
+{
+    call_free(&c->call);
+    policy_response_free(&c->response);
+    buf_free(&c->changes);
+    policy_free(c->policy);
+    registry_free(c->registry);
+    store_free(c->store);
+}
+
+/* Loads the copy's newest policy and plugins, unless they are already loaded. */
+static int load_policy(struct state_copy *c, struct error *e)
+{
+    struct policy_record newest;
+    bool exhausted = policy_exhausted(c->policy);
+    (void)policy_load_plugins(c->policy, c->store, exhausted);
+    if (store_policy(c->store, 0, &newest) &&
+        (exhausted || newest.version != policy_version(c->policy))) {
+        return policy_load(c->policy, newest.version, newest.bundle, e);
+    }
+    return 0;
+}
+
+/* ---- Describing the changed seats ---- */
+
+struct description {
+    struct buf *out;
+    int from, to; /* The statuses of the seats written since the last statuses, or -1. */
+};
+
+/* Ends a group of seats by writing their old and new status. */
+static void put_statuses(const struct description *d)
+{
+    if (d->from >= 0) {
+        buf_printf(d->out, "%s -> %s", seat_status_name(d->from), seat_status_name(d->to));
+    }
+}
+
+static void put_change(void *arg, const struct change *change)
+{
+    struct description *d = arg;
+    if (change->event == NULL) {
+        return;
+    }
+    const struct chart *chart = change->event->chart;
+    uint32_t number = change->number & ~PLACE_AREA;
+    bool area = number != change->number;
+    if (number >= (area ? chart_areas(chart) : chart_seats(chart))) {
+        return; /* The command also gave the event another chart. */
+    }
+    if (d->from != change->from || d->to != change->to) {
+        put_statuses(d);
+        buf_put_str(d->out, d->from >= 0 ? ", " : "");
+        d->from = change->from;
+        d->to = change->to;
+    }
+    struct span label = area ? chart_area(chart, number).name : chart_label(chart, number);
+    buf_printf(d->out, "%.*s:%.*s", SPAN_ARG(change->event->id), SPAN_ARG(label));
+    if (area) {
+        buf_printf(d->out, "*%u", change->count);
+    }
+    buf_put_u8(d->out, ' ');
+}
+
+/* ---- Running a command ---- */
+
+static bool keep_expiring(void *arg, const char *command, struct span effects)
+{
+    (void)arg, (void)command, (void)effects;
+    return true;
+}
+
+static void expire_holds(struct state_copy *c, uint64_t now_ms)
+{
+    size_t expired;
+    do {
+        uint64_t index = store_index(c->store) + 1;
+        store_group_begin(c->store, now_ms, index);
+        expired =
+            policy_expire(c->policy, c->store, now_ms, index, EXPIRE_BATCH, keep_expiring, NULL);
+        store_group_seal(c->store);
+        store_group_commit(c->store);
+    } while (expired > 0);
+}
+
+/* Responds with the stored result of the call's request ID. Returns false if it has none. */
+static bool repeat_result(struct state_copy *c, const struct policy_user *user, uint64_t index)
+{
+    struct result known;
+    struct policy_response *a = &c->response;
+    if (!store_result(c->store, user->name, c->call.request, &known)) {
+        return false;
+    }
+    if (known.args_digest != call_digest(&c->call)) {
+        a->code = error_set(&a->error, ERR_CONFLICT,
+                            "this request ID was already used with different arguments");
+    } else if (known.code != 0) {
+        a->code = error_set(&a->error, known.code, "the request with this ID was rejected earlier");
+    } else {
+        policy_repeat_response(c->policy, c->store, &c->call, &known, index, a);
+    }
+    return true;
+}
+
+static void store_call_result(struct state_copy *c, const struct policy_user *user)
+{
+    struct policy_response *a = &c->response;
+    struct effect f = { .kind = EFFECT_RESULT,
+                        .user = user->name,
+                        .request = c->call.request,
+                        .args_digest = call_digest(&c->call),
+                        .code = a->code,
+                        .id2 = a->code == 0 ? a->order : span_of(""),
+                        .id3 = a->code == 0 ? a->order2 : span_of("") };
+    struct error e;
+    if (store_do(c->store, &f, &e) != 0) {
+        a->code = e.code;
+        a->error = e;
+    }
+}
+
+static void run_write(struct state_copy *c, const struct policy_user *user, uint64_t now_ms)
+{
+    uint64_t index = store_index(c->store) + 1;
+    bool has_id = c->call.request.len > 0 && !c->call.dry_run;
+    struct description changes = { &c->changes, -1, -1 };
+    store_group_begin(c->store, now_ms, index);
+    store_tx_begin(c->store);
+    if (!has_id || !repeat_result(c, user, index)) {
+        policy_evaluate(c->policy, c->store, &c->call, user, now_ms, index, &c->response);
+        c->wrote = store_tx_effects(c->store).len > 0;
+        if (has_id) {
+            store_call_result(c, user);
+        }
+    }
+    store_tx_end(c->store);
+    store_group_seal(c->store);
+    store_changes(c->store, put_change, &changes);
+    put_statuses(&changes);
+    store_group_commit(c->store);
+}
+
+void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
+                    const struct policy_user *user, uint64_t now_ms)
+{
+    struct policy_response *a = &c->response;
+    now_ms = now_ms > store_time_ms(c->store) ? now_ms : store_time_ms(c->store);
+    buf_clear(&c->changes);
+    c->wrote = false;
+    error_clear(&a->error);
+    a->code = load_policy(c, &a->error);
+    a->code = a->code != 0 ? a->code : call_parse(c->registry, argc, argv, &c->call, &a->error);
+    if (a->code != 0) {
+        return;
+    }
+    const struct command_def *def = c->call.def;
+    expire_holds(c, now_ms);
+    if (user->access < def->access) {
+        a->code = error_set(&a->error, ERR_NOPERM, "`%s` needs the access level %s", def->name,
+                            access_name(def->access));
+    } else if (def->read != READ_NONE) {
+        policy_evaluate(c->policy, c->store, &c->call, user, now_ms, store_index(c->store), a);
+    } else {
+        run_write(c, user, now_ms);
+    }
+}

@@ -1,0 +1,100 @@
+/* Starts the scripts that clients send. lua/node/client_script.lua runs first in the script's task,
+ * and prepares its modules and its dry run. */
+#include "script/library/client_script.h"
+
+#include "policy/policy.h"
+#include "sandbox/chunks.h"
+#include "script/files/node_scripts.h"
+#include "script/tasks/task.h"
+
+struct preparation {
+    struct task *t;
+    const struct client_script *script;
+};
+
+/* command_kind(name) returns "read" or "write" for a transaction command, "built-in" or "custom"
+ * for a node command, and nothing for an unknown name. */
+static int command_kind(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    const struct command_def *def = registry_find(s->registry, span_of(luaL_checkstring(L, 1)));
+    if (def == NULL) {
+        return 0;
+    }
+    if (def->kind == COMMAND_TRANSACTION) {
+        lua_pushstring(L, def->read == READ_NONE ? "write" : "read");
+    } else {
+        lua_pushstring(L, command_vm(s, def) == s->shipped ? "built-in" : "custom");
+    }
+    return 1;
+}
+
+/* Pushes a table of the bundle's files by path. MAY_RAISE */
+static void push_modules(lua_State *L, struct span bundle)
+{
+    struct reader r;
+    struct span name, text;
+    lua_newtable(L);
+    reader_init(&r, bundle.data, bundle.len);
+    while (bundle.len > 0 && policy_bundle_next(&r, &name, &text) == 0) {
+        lua_pushlstring(L, name.data, name.len);
+        lua_pushlstring(L, text.data, text.len);
+        lua_rawset(L, -3);
+    }
+}
+
+/* Changes the task's call from run(chunk, ...) to prepare(context, run, chunk, ...). Runs in
+ * protected mode. */
+static int insert_preparation(lua_State *L)
+{
+    static const luaL_Reg functions[] = { { "command_kind", command_kind },
+                                          { "copy_state", dry_run_copy_state },
+                                          { "copy_call", dry_run_call },
+                                          { "send_batch", batch_send },
+                                          { NULL, NULL } };
+    const struct preparation *p = lua_touserdata(L, 1);
+    lua_State *co = p->t->co;
+    push_runtime(L, "require_builtin");
+    lua_pushliteral(L, "node.client_script");
+    lua_call(L, 1, 1);
+    luaL_newlib(L, functions);
+    lua_getfield(L, LUA_REGISTRYINDEX, SCRIPT_HOST_KEY);
+    lua_setfield(L, -2, "host");
+    chunks_open(L);
+    lua_setfield(L, -2, "chunks");
+    push_modules(L, p->script->modules);
+    lua_setfield(L, -2, "modules");
+    script_set_bool(L, "dry_run", p->script->dry_run);
+    (void)lua_getupvalue(co, 2, 1);
+    lua_xmove(co, L, 1);
+    lua_setfield(L, -2, "globals");
+    lua_xmove(L, co, 2);
+    lua_rotate(co, 1, 2);
+    p->t->args += 2;
+    return 0;
+}
+
+struct task *scripts_run_client(struct session *x, const struct client_script *script,
+                                const struct task_events *on, void *arg)
+{
+    struct error e;
+    /* A dry run replaces the functions of its VM, so it must not share the session's. */
+    struct session place = *x;
+    if (script->dry_run && (place.vm = vm_new(x->vm->scripts, VM_SESSION, "dry run", &e)) == NULL) {
+        return NULL;
+    }
+    struct task *t =
+        scripts_run(&place, script->name, script->text, script->args, script->args_count, on, arg);
+    if (script->dry_run) {
+        vm_retire(place.vm);
+    }
+    if (t == NULL) {
+        return NULL;
+    }
+    t->session = x;
+    struct preparation preparation = { t, script };
+    if (!t->failed_early && vm_protected(t->vm, insert_preparation, &preparation, &e) != 0) {
+        task_kill(t, e.message);
+    }
+    return t;
+}

@@ -1,0 +1,272 @@
+/* Gives a dry run its copy of the state. The log is copied in small slices. Background jobs load
+ * the snapshot, apply the log, run each command and free the copy, so the node keeps serving. */
+#include "base/json.h"
+#include "base/mem.h"
+#include "cluster/recovery/replay.h"
+#include "policy/trial/state_copy.h"
+#include "script/library/client_script.h"
+#include "script/tasks/task.h"
+#include "store/effects/effect.h"
+
+#define COPY_TYPE    "usher.script.copy"
+#define SLICE_BYTES  (256 * 1024)
+#define ATTEMPTS_MAX 3
+#define COPIES_MAX   2 /* Each copy needs as much memory as the node's own state. */
+
+struct dry_run {
+    struct scripts *s;
+    struct state_copy copy;
+    struct policy_options options;
+    struct user_copy user;
+    struct await *await; /* The operation in progress, or NULL. */
+    bool abandoned;      /* The script's VM was closed during the operation. */
+    struct env_job job;
+    struct env_timer *slice;
+    struct cluster_replay from;
+    uint64_t at, now_ms;
+    unsigned attempts;
+    struct buf entries, words; /* The copied log, and the text of a command's arguments. */
+    size_t argc;
+};
+
+static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
+                      void (*done)(struct env_job *job))
+{
+    d->job = (struct env_job){ .run = run, .done = done, .arg = d, .background = true };
+    d->s->env->ops->job(d->s->env, &d->job);
+}
+
+/* ---- Freeing ---- */
+
+static void close_copy(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    state_copy_close(&d->copy);
+    buf_free(&d->entries);
+    buf_free(&d->words);
+}
+
+static void free_closed(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    d->s->dry_runs--;
+    user_copy_free(&d->user);
+    mem_free(d);
+}
+
+static void dry_run_free(struct dry_run *d)
+{
+    if (d->s->halting) { /* The event loop may not run another job. */
+        d->job.arg = d;
+        close_copy(&d->job);
+        free_closed(&d->job);
+    } else {
+        start_job(d, close_copy, free_closed);
+    }
+}
+
+static int collect_copy(lua_State *L)
+{
+    struct dry_run *d = *(struct dry_run **)lua_touserdata(L, 1);
+    if (d != NULL && d->await != NULL) {
+        d->abandoned = true;
+    } else if (d != NULL) {
+        dry_run_free(d);
+    }
+    return 0;
+}
+
+static void finish_operation(struct dry_run *d)
+{
+    struct await *a = d->await;
+    d->await = NULL;
+    await_ready(a);
+    if (d->abandoned) {
+        dry_run_free(d);
+    }
+}
+
+static void on_job_done(struct env_job *job) { finish_operation(job->arg); }
+
+/* ---- Making the copy ---- */
+
+static void apply_entries(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    struct await *a = d->await;
+    struct reader r;
+    reader_init(&r, d->entries.data, d->entries.len);
+    while (a->code == 0 && reader_left(&r) > 0) {
+        uint64_t index = reader_varint(&r);
+        struct span entry = reader_bytes(&r);
+        a->code = entry_apply(d->copy.store, entry.data, entry.len, index, &a->error);
+        if (a->code == 0) {
+            store_group_commit(d->copy.store);
+        }
+        d->s->env->ops->rest(d->s->env, job);
+    }
+    buf_free(&d->entries);
+    a->code = a->code != 0 ? a->code : state_copy_open(&d->copy, &d->options, &a->error);
+}
+
+static void on_snapshot_loaded(void *arg, int status, struct store *store, const struct error *e)
+{
+    struct dry_run *d = arg;
+    d->copy.store = store;
+    if (status == 0) {
+        start_job(d, apply_entries, on_job_done);
+        return;
+    }
+    d->await->code = status;
+    d->await->error = *e;
+    error_hint(&d->await->error, "try again");
+    finish_operation(d);
+}
+
+static void begin_copying(struct dry_run *d)
+{
+    d->attempts++;
+    buf_clear(&d->entries);
+    cluster_replay_begin(d->s->cluster, &d->from);
+    d->at = d->from.snapshot_index;
+}
+
+/* Copies one slice of the log. It starts over if a new snapshot has truncated the log. */
+static void copy_slice(void *arg)
+{
+    struct dry_run *d = arg;
+    struct env *env = d->s->env;
+    int rc = d->await->task == NULL /* The cluster may already be closed. */
+                 ? ERR_CANCELED
+                 : cluster_replay_copy(d->s->cluster, &d->from, &d->at, SLICE_BYTES, &d->entries);
+    if (rc == ERR_NOTFOUND && d->attempts < ATTEMPTS_MAX) {
+        begin_copying(d);
+        env->ops->timer_start(d->slice, 1);
+        return;
+    }
+    if (rc == 0 && d->at < d->from.commit) {
+        env->ops->timer_start(d->slice, 1);
+        return;
+    }
+    env->ops->timer_free(d->slice);
+    if (rc == 0) {
+        cluster_replay_state(d->s->cluster, &d->from, on_snapshot_loaded, d);
+    } else {
+        d->await->code = error_set(&d->await->error, rc, "the log cannot be copied for a dry run");
+        error_hint(&d->await->error, "try again");
+        finish_operation(d);
+    }
+}
+
+/* Continuation that returns the copy, which is at stack index 1, or the error. */
+static int return_copy(lua_State *L, int status, lua_KContext context)
+{
+    struct task *t = task_current(L);
+    (void)status, (void)context;
+    if (t->await->code != 0) {
+        return await_error(L, await_end(L));
+    }
+    await_free(t->await);
+    t->await = NULL;
+    return 1;
+}
+
+int dry_run_copy_state(lua_State *L)
+{
+    struct task *t = task_current(L);
+    struct scripts *s = t->vm->scripts;
+    (void)script_cluster(L);
+    lua_settop(L, 0);
+    if (s->dry_runs == COPIES_MAX) {
+        lua_pushnil(L);
+        lua_pushfstring(L, "this node is already serving %d dry runs", COPIES_MAX);
+        lua_pushstring(L, error_wire(ERR_BUSY));
+        lua_pushliteral(L, "wait for one to end, or use another node");
+        return 4;
+    }
+    struct dry_run **box = lua_newuserdatauv(L, sizeof(struct dry_run *), 0);
+    *box = NULL;
+    luaL_newmetatable(L, COPY_TYPE);
+    lua_pushcfunction(L, collect_copy);
+    lua_setfield(L, -2, "__gc");
+    lua_setmetatable(L, -2);
+    struct await *a = await_new(t);
+    if (a == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    struct dry_run *d = *box = mem_must_alloc(sizeof *d);
+    *d = (struct dry_run){ .s = s, .await = a };
+    s->dry_runs++;
+    user_copy_init(&d->user, &t->user);
+    s->env->ops->random(s->env, d->options.seed, sizeof d->options.seed);
+    d->options.venue_zone = s->rules != NULL ? policy_venue_zone(s->rules) : NULL;
+    d->slice = s->env->ops->timer_new(s->env, copy_slice, d);
+    begin_copying(d);
+    s->env->ops->timer_start(d->slice, 0);
+    return await_yield(L, a, return_copy);
+}
+
+/* ---- Running a command ---- */
+
+static void run_command(struct env_job *job)
+{
+    struct dry_run *d = job->arg;
+    struct await *a = d->await;
+    const struct policy_response *response = &d->copy.response;
+    state_copy_run(&d->copy, a->argv, d->argc, &d->user.user, d->now_ms);
+    a->code = response->code;
+    if (a->code != 0) {
+        a->error = response->error;
+        return;
+    }
+    buf_put_str(&a->json, "{\"response\":");
+    buf_put(&a->json, response->json.data, response->json.len);
+    buf_put_str(&a->json, response->json.len == 0 ? "null" : "");
+    if (d->copy.wrote) {
+        json_field_string(&a->json, "changes", buf_span(&d->copy.changes));
+    }
+    buf_put_u8(&a->json, '}');
+    if (a->json.failed || d->copy.changes.failed) {
+        a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
+    }
+}
+
+static int return_outcome(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return await_json(L, await_end(L), "null");
+}
+
+int dry_run_call(lua_State *L)
+{
+    struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
+    struct task *t = task_current(L);
+    int argc = lua_gettop(L) - 1;
+    luaL_argcheck(L, argc >= 1 && argc <= REQUEST_ARGS_MAX, 2,
+                  "expected a command and at most 4,095 arguments");
+    if (!lua_isyieldable(L)) {
+        return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
+    }
+    /* The job gets its own arguments, because the script may be killed while it runs. */
+    buf_clear(&d->words);
+    for (int i = 0; i < argc; i++) {
+        size_t len;
+        const char *word = luaL_checklstring(L, i + 2, &len);
+        buf_put(&d->words, word, len + 1);
+    }
+    struct await *a = d->words.failed ? NULL : await_new(t);
+    if (a == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    a->argv = mem_must_alloc((size_t)argc * sizeof *a->argv);
+    const char *word = (const char *)d->words.data;
+    for (int i = 0; i < argc; i++) {
+        a->argv[i] = span_make(word, lua_rawlen(L, i + 2));
+        word += a->argv[i].len + 1;
+    }
+    d->argc = (size_t)argc;
+    d->now_ms = d->s->env->ops->wall_ms(d->s->env);
+    d->await = a;
+    start_job(d, run_command, on_job_done);
+    return await_yield(L, a, return_outcome);
+}

@@ -1,0 +1,119 @@
+/* Sends several commands of a client script at once, so that they share log entries. */
+#include "base/json.h"
+#include "script/library/client_script.h"
+#include "script/tasks/task.h"
+
+/* One allocation, which the await owns as its `argv`. The arguments follow the requests. */
+struct script_batch {
+    struct await *await;
+    size_t count, open;
+    struct request requests[];
+};
+
+static void on_response(struct request *r, const struct answer *answer)
+{
+    struct script_batch *b = r->arg;
+    struct await *a = b->await;
+    json_put_comma(&a->json);
+    buf_put_u8(&a->json, '{');
+    json_field_int(&a->json, "position", r - b->requests + 1);
+    if (answer->code != 0) {
+        json_field_string(&a->json, "message", span_of(answer->error->message));
+        json_field_string(&a->json, "code", span_of(error_wire(answer->code)));
+        json_field_string(&a->json, "hint", span_of(answer->error->hint));
+    } else if (answer->json.len > 0) {
+        json_put_key(&a->json, "response");
+        buf_put(&a->json, answer->json.data, answer->json.len);
+    }
+    buf_put_u8(&a->json, '}');
+    if (--b->open > 0) {
+        return;
+    }
+    buf_put_u8(&a->json, ']');
+    if (a->json.failed) {
+        a->code = error_set(&a->error, ERR_UNKNOWN, "out of memory for the responses");
+    }
+    await_ready(a);
+}
+
+static void cancel_batch(struct scripts *s, struct await *a)
+{
+    struct script_batch *b = (void *)a->argv;
+    for (size_t i = 0; i < b->count; i++) {
+        if (b->requests[i].impl != NULL) {
+            s->sink.cancel(s->sink.service, &b->requests[i]);
+        }
+    }
+}
+
+/* Validates the list of commands at stack index 1, and returns their total number of arguments. */
+static size_t count_arguments(lua_State *L)
+{
+    size_t total = 0;
+    for (lua_Integer i = 1; i <= (lua_Integer)lua_rawlen(L, 1); i++) {
+        luaL_argcheck(L, lua_rawgeti(L, 1, i) == LUA_TTABLE, 1, "expected lists of strings");
+        size_t argc = lua_rawlen(L, -1);
+        luaL_argcheck(L, argc >= 1 && argc <= REQUEST_ARGS_MAX, 1,
+                      "expected a command and at most 4,095 arguments");
+        for (size_t k = 1; k <= argc; k++) {
+            luaL_argcheck(L, lua_rawgeti(L, -1, (lua_Integer)k) == LUA_TSTRING, 1,
+                          "expected lists of strings");
+            lua_pop(L, 1);
+        }
+        total += argc;
+        lua_pop(L, 1);
+    }
+    return total;
+}
+
+static int return_responses(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    return await_json(L, await_end(L), "[]");
+}
+
+int batch_send(lua_State *L)
+{
+    struct task *t = task_current(L);
+    struct request_sink *sink = &t->vm->scripts->sink;
+    luaL_checktype(L, 1, LUA_TTABLE);
+    size_t count = lua_rawlen(L, 1), arguments = count_arguments(L);
+    luaL_argcheck(L, count > 0 && t->session != NULL, 1, "expected a client script's commands");
+    if (!lua_isyieldable(L)) {
+        return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
+    }
+    struct await *a = await_new(t);
+    struct script_batch *b =
+        mem_alloc(sizeof *b + count * sizeof *b->requests + arguments * sizeof(struct span));
+    if (a == NULL || b == NULL) {
+        mem_free(a);
+        mem_free(b);
+        return luaL_error(L, "out of memory");
+    }
+    *b = (struct script_batch){ .await = a, .count = count, .open = count };
+    a->argv = (void *)b;
+    a->cancel = cancel_batch;
+    buf_put_u8(&a->json, '[');
+    struct span *argv = (void *)(b->requests + count);
+    for (size_t i = 0; i < count; i++) { /* The strings stay on the stack until all responses. */
+        lua_rawgeti(L, 1, (lua_Integer)i + 1);
+        b->requests[i] = (struct request){ .argv = argv,
+                                           .argc = lua_rawlen(L, -1),
+                                           .user = t->user,
+                                           .cb = on_response,
+                                           .arg = b,
+                                           .client = t->id,
+                                           .seen_index = &t->session->seen_index };
+        for (size_t k = 1; k <= b->requests[i].argc; k++, argv++) {
+            lua_rawgeti(L, -1, (lua_Integer)k);
+            argv->data = lua_tolstring(L, -1, &argv->len);
+            lua_pop(L, 1);
+        }
+        lua_pop(L, 1);
+    }
+    t->await = a;
+    for (size_t i = 0; i < count; i++) {
+        sink->submit(sink->service, &b->requests[i]);
+    }
+    return await_yield(L, a, return_responses);
+}
