@@ -316,7 +316,8 @@ arg = {}
 ---@type Json
 json = {}
 
---- Loads a built-in module. A script is a single file, so it cannot load modules of its own.
+--- Loads a built-in module. A client script can also load `usher.script`, which is a `ScriptModule`, and the files in
+--- its own folder. A node script is a single file, so it cannot load modules of its own.
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
 --- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.html`, `usher.money`, `usher.qr` or `usher.url`.
 ---@return table module The module.
@@ -325,3 +326,57 @@ function require(name) end
 --- Ends the script.
 ---@param status? integer The exit status of `usher run`. The default is 0.
 function exit(status) end
+
+-- ---- Tools for client scripts ----
+
+--- One argument or option of a script, such as `{ "limit", "int", default = 10 }`. The first element is its name. The
+--- second is its type: `string`, `int`, `bool` for an option without a value, or `file` for `@FILE`.
+---@class ScriptArgument
+---@field help? string The description that `--help` shows.
+---@field meta? string The placeholder that `--help` shows. The default is the name in capitals.
+---@field default? any The value if the argument is omitted.
+---@field optional? boolean Whether a positional argument may be omitted.
+
+--- The arguments of a script.
+---@class ScriptDeclaration
+---@field summary? string What the script does.
+---@field args? ScriptArgument[] The positional arguments.
+---@field options? ScriptArgument[] The options.
+
+--- A command of a batch that was rejected.
+---@class BatchFailure
+---@field position integer The command's position in the batch.
+---@field code string The error code.
+---@field message string The error message.
+---@field hint? string Advice for the user.
+
+--- The module `usher.script`.
+---@class ScriptModule
+---@field dry_run boolean Whether the script was started with `usher run --dry-run`.
+local script = {}
+
+--- Validates `arg`, and ends the script with `BADARG` if it is invalid. For `--help`, it prints the usage and exits.
+---@param declaration ScriptDeclaration The script's arguments.
+---@return table<string, any> values The values by name, with `_` in place of `-`.
+function script.arguments(declaration) end
+
+--- Runs commands in order, and sends consecutive writes together. Each command succeeds or fails separately.
+---@param commands any[][] The commands, each as a list such as `{ "cancel", id }`. A table in it is sent as JSON.
+---@param on_result? fun(position: integer, response: any, message?: string, code?: string, hint?: string) Is called for
+--- each command, in order.
+---@return BatchFailure[] failures The commands that were rejected.
+function script.batch(commands, on_result) end
+
+--- Shows a progress bar on standard error. It is redrawn only when it grows, so it can be called for every row.
+---@param done number The amount of work that is done.
+---@param total number The whole amount.
+---@param text? string The text after the numbers.
+function script.progress(done, total, text) end
+
+--- Parses a CSV file whose header may follow a title. It ends the script with `BADARG` if the file is malformed, or if
+--- a required cell is missing.
+---@param text string The contents of the file.
+---@param required string[] The columns that every row must fill in.
+---@return table<string, string>[] rows The cells by column name, in lower case and with `_` in place of spaces and
+--- hyphens. Empty cells and rows are left out.
+function script.rows(text, required) end

@@ -53,7 +53,7 @@ describe("an admin script", function()
             assert(usher.event("full").counts.booked == 0)]])
         local before = c:must(1, "orders", "--event", "full", "--limit", "1000")
         local listed = dry_run(cancel)
-        assert.equal(before, c:must(1, "orders", "--event", "full", "--limit", "1000"))
+        assert.same(before, c:must(1, "orders", "--event", "full", "--limit", "1000"))
         assert.equal(1000, booked "full")
 
         succeeds(cancel)
@@ -150,7 +150,7 @@ describe("an admin script", function()
         succeeds(import, "@" .. file("bookings.csv", rows), "--zone", "Europe/Berlin")
         local order = c:json(1, "orders", "--event", "s1")[1]
         local payment = c:json(1, "ledger", order.order)[1]
-        assert.same({ 3550, 3550, "cash", 1614848400000 }, { order.price, order.paid, payment.method, payment.time })
+        assert.same({ 3550, 3550, "cash", 1614848400000 }, { order.price, order.paid, payment.method, payment.at })
         fails_with("imported: 1, already there: 1, rejected: 1", import,
             "@" .. file("more.csv", rows .. "s1,bob,A2,1,2021-03-04 10:00,\ns1,cy,A3,0,2021-03-04 10:00,\n"))
     end)
