@@ -178,6 +178,12 @@ async function drain() {
     }
     await until("all jobs are done", async () => {
         if (Object.values(fakes).some((fake) => fake.webhooksInFlight > 0)) return false;
+        for (const name of Object.keys(fakes)) {
+            // A node that was killed can leave an attempt without a checkout, which is polled for half an hour.
+            for (const { payment, reference } of await run("payments", { open: name })) {
+                if (payment && !reference) bodyOf(await write("expire-payment", { payment }));
+            }
+        }
         const queues = await run("jobs");
         assert.deepEqual(queues.filter((queue) => queue.dead > 0), []);
         if (queues.some((queue) => queue.failing > 0)) await write("jobs", { action: "retry" }); // Skips the backoff.
