@@ -32,7 +32,8 @@ local function wait_until_migrated(c, i, meanwhile)
     process.wait_for("all orders are migrated", 60, function()
         if meanwhile then meanwhile() end
         local status = c:json(i, "status")
-        return status and status.feature_level >= 3 and not status.orders_to_migrate
+        return status and status.feature_level >= 3 and not status.orders_to_migrate,
+            status and ("level %d, %d orders left"):format(status.feature_level, status.orders_to_migrate or 0)
     end)
 end
 
@@ -151,7 +152,8 @@ it("a rolling upgrade under load keeps fees, check-ins and refunds, also if the 
             assert.is_true(c:must(i, "status").orders_to_migrate >= 20000)
         end
     end
-    process.wait_for("the feature level rises", 60, function() return c:must(2, "status").feature_level >= 3 end)
+    -- A follower reports the level only once it has committed. It could not rise again while a member is down.
+    process.wait_for("the feature level rises", 60, function() return c:must(1, "status").feature_level >= 3 end)
     c:kill(2)
     wait_until_migrated(c, 1, sell)
     c:start(2)
