@@ -129,6 +129,7 @@ static struct account *find_account(const struct access *a, struct span name)
     return found;
 }
 
+/* Sets how long a repeated write by this user counts as a resend of the earlier one. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
     struct account *account = find_account(a, span_of(name));
@@ -137,6 +138,7 @@ void access_set_resends(struct access *a, const char *name, uint64_t ms)
     }
 }
 
+/* Returns how long a repeated write by this user counts as a resend, or 0 if it never does. */
 uint64_t access_resends_ms(const struct access *a, struct span name)
 {
     const struct account *account = a != NULL && name.len > 0 ? find_account(a, name) : NULL;
@@ -244,6 +246,7 @@ static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_
                              (int)salt_len, (int)iterations, EVP_sha256(), DIGEST_BYTES, out) == 1;
 }
 
+/* Checks a password against its PBKDF2 hash. This blocks, so run it on a background thread. */
 bool access_check_slow(const struct access *a, struct span name, struct span password)
 {
     unsigned char out[DIGEST_BYTES];

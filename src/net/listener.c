@@ -36,7 +36,8 @@
 #include "net/listener_impl.h"
 
 #define SWEEP_MS              1000
-/* Per event loop iteration, so that a flood of connections cannot stall the loop. */
+/* Maximum number of connections accepted per event loop iteration, so that a flood of them cannot
+ * stall the loop. */
 #define ACCEPTS_PER_ITERATION 64
 
 /* Frees a closing listener and calls its callback, once all its handles and servers have closed. */
@@ -56,8 +57,8 @@ static void listener_free_when_closed(struct listener *l)
     }
 }
 
-/* Passes a connection on when protocol detection has stopped polling it, or closes it during
- * shutdown. */
+/* Passes a connection to the server for its protocol, once libuv has closed the poll handle that
+ * detected the protocol. During shutdown, closes the connection instead. */
 static void on_pending_closed(uv_handle_t *h)
 {
     struct pending_conn *conn = h->data;

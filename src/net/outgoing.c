@@ -70,7 +70,8 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
 
 /* ---- For scripts ----------------------------------------------------------------------------- */
 
-/* Checks the URL against the request's own list of addresses. */
+/* Checks the request's URL against call->only, the addresses that this particular request is
+ * restricted to. Returns ERR_NOPERM if none of them allows it. */
 static int check_own_list(const struct http_call *call, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
@@ -102,7 +103,8 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             /* This always fails. */
+                             /* Without a client the allowlist is empty, so this only produces the
+                              * error. */
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
 

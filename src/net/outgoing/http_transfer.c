@@ -162,8 +162,8 @@ static bool is_one_of(const char *word, const char *const *list)
     return *list != NULL;
 }
 
-/* Every method that normally has a body gets a Content-Length, even if the body is empty
- * (RFC 9110, 8.6). Some servers respond with 411 otherwise. */
+/* Sets the request's method and body. Every method that normally has a body gets a Content-Length,
+ * even if the body is empty (RFC 9110, 8.6). Some servers respond with 411 otherwise. */
 static void set_body(CURL *easy, const struct http_call *call)
 {
     static const char *const bodiless[] = { "GET", "HEAD", "DELETE", "OPTIONS", "TRACE", NULL };
@@ -291,8 +291,9 @@ static uint64_t retry_after_ms(CURL *easy)
     return until > now ? (uint64_t)(until - now) * 1000 : 0;
 }
 
-/* A server may respond and close the connection before it has read the whole request. libcurl then
- * reports a send error, although the response is complete. */
+/* Returns true if the whole response has arrived. A server may respond and close the connection
+ * before it has read the whole request. libcurl then reports a send error, although the response is
+ * complete. */
 static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
 {
     curl_off_t length = -1;

@@ -106,7 +106,7 @@ static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
     return size * count;
 }
 
-/* The thread's main function. */
+/* Sends one message on its own thread, and wakes the event loop when it has finished. */
 static void run_submission(void *arg)
 {
     struct mail_submission *m = arg;
@@ -197,7 +197,8 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
     CURL *easy = m->easy;
     (void)curl_easy_setopt(easy, CURLOPT_URL, config->relay);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-    (void)curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* This also ignores the environment. */
+    /* An empty proxy also overrides the proxy environment variables. */
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
     (void)curl_easy_setopt(easy, CURLOPT_USE_SSL,
                            (long)(config->tls == MAIL_TLS_NONE ? CURLUSESSL_NONE : CURLUSESSL_ALL));
     if (config->ca != NULL) {
@@ -245,7 +246,8 @@ static bool start_submission(struct mail_submission *m, const struct mail_call *
     return uv_thread_create(&m->thread, run_submission, m) == 0;
 }
 
-/* Implements mail_sink.send. */
+/* Starts sending a message on a new thread, and sets *id for cancel_mail(). Fails if the message is
+ * too large or too many are being sent. */
 static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, struct error *e)
 {
     struct mail_client *c = arg;
@@ -274,7 +276,7 @@ static int send_mail(void *arg, const struct mail_call *call, uint64_t *id, stru
     return 0;
 }
 
-/* Implements mail_sink.cancel. */
+/* Aborts the message with this ID without calling its callback. */
 static void cancel_mail(void *arg, uint64_t id)
 {
     struct mail_client *c = arg;

@@ -27,6 +27,7 @@ bool shown_order_read(const struct answer *a, struct shown_order *out)
     return out->order[0] != 0;
 }
 
+/* Appends an order's whole JSON for its buyer, with "mine":true added. */
 void shown_order_put_own(struct buf *out, struct span json)
 {
     buf_put_str(out, "{\"mine\":true");

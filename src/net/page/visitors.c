@@ -23,7 +23,9 @@ struct guest_network {
     unsigned streams;
     unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
-    uint64_t *codes; /* Hashes of the codes counted in the current window. They follow `holds`. */
+    /* Hashes of the codes counted in the current window. The array is allocated directly after
+     * `holds`. */
+    uint64_t *codes;
     struct counted_hold holds[];
 };
 
@@ -207,6 +209,7 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
     return 0;
 }
 
+/* Counts an event stream of this address as opened, or as closed if `opened` is false. */
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened)
 {
     struct guest_network *entry = opened ? find_or_add(v, address) : find(v, address);

@@ -81,6 +81,7 @@ static void update_unsent_total(struct resp_conn *c)
     c->counted_unsent = now;
 }
 
+/* Closes the connection immediately, without sending its pending responses. */
 void resp_conn_kill(struct resp_conn *c)
 {
     if (c->closing) {
@@ -105,6 +106,7 @@ void resp_conn_kill(struct resp_conn *c)
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
 
+/* Stops parsing requests, and closes the connection once its pending responses have been sent. */
 void resp_conn_end(struct resp_conn *c)
 {
     if (!c->ending && !c->closing) {
@@ -136,8 +138,9 @@ void resp_conn_schedule_flush(struct resp_conn *c)
  *
  * Invariant: the callback of resp_drain() is called once, when no connection is left. */
 
-/* Starts or continues the lingering close of a finished connection. Returns false if the connection
- * can be closed immediately. */
+/* Sends a FIN and keeps discarding the client's input for CLIENT_LINGER_MS, unless that has already
+ * begun. Returns false if the client has closed its side, so that the connection can be closed
+ * immediately. */
 static bool drain_linger(struct resp_conn *c)
 {
     if (c->eof || c->linger_ms != 0) {
@@ -149,8 +152,8 @@ static bool drain_linger(struct resp_conn *c)
     return true;
 }
 
-/* Ends a connection for shutdown: stops reading, subscriptions and its script, and lets pending
- * responses finish. */
+/* Starts closing a connection for shutdown. It stops reading, ends the subscriptions and kills a
+ * running script, but pending responses are still sent. */
 static void begin_drain(struct resp_conn *c)
 {
     if (c->closing || c->linger_ms != 0) {

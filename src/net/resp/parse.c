@@ -109,7 +109,8 @@ static void dispatch_request(struct resp_conn *c, struct resp_request *req)
 
 /* ---- Arrays ---------------------------------------------------------------------- */
 
-/* Reads a header of the form `TYPE number CR LF`. On PARSE_BAD, *bad describes the problem. */
+/* Reads a header of the form `TYPE number CR LF` and stores the number in *out. On PARSE_BAD,
+ * *problem is the error message. */
 static enum parsed read_header(struct input *in, char type, int64_t *out, const char **problem)
 {
     const char *p = in->p, *end = in->end;

@@ -85,6 +85,9 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
     }
 }
 
+/* Adds a generated request ID to a write that has none, if the user has `resends` configured.
+ * Otherwise it warns if the write repeats one from a lost connection. `skip` is the position of the
+ * command name in argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
     struct resend_state *r = &c->resends;
@@ -112,6 +115,8 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t ski
     }
 }
 
+/* Remembers the writes without a request ID that were pending when the client disconnected, so that
+ * a resend can be reported. */
 void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;

@@ -257,6 +257,7 @@ size_t tls_stream_queued(struct env_stream *stream)
     return s->plaintext.len - s->plaintext_at + ops_of(s)->stream_queued(s->inner);
 }
 
+/* Makes the underlying stream try to send its queued output now. */
 void tls_stream_push(struct env_stream *stream)
 {
     ops_of(tls_stream_of(stream))->stream_push(tls_stream_of(stream)->inner);
@@ -342,8 +343,8 @@ static bool has_input(const struct tls_stream *s)
     return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
 }
 
-/* Decrypts the received records and passes them to the owner, until it pauses or closes the
- * stream. */
+/* Decrypts the received records and passes the plaintext to the stream's `data` callback, until the
+ * stream is paused or closed. */
 static void deliver_plaintext(struct tls_stream *s)
 {
     size_t len = 1;
@@ -573,6 +574,8 @@ static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
     return s;
 }
 
+/* Wraps an unencrypted stream so that it can be used through tls_env(). If memory runs out, closes
+ * it and returns NULL. */
 struct env_stream *tls_plain(struct tls *t, struct env_stream *inner)
 {
     return (struct env_stream *)stream_new(t, inner);
@@ -656,7 +659,8 @@ static uint64_t phase_timeout_ms(enum stream_phase phase)
     }
 }
 
-/* Periodically closes connections that have stayed too long in a phase before being open. */
+/* Periodically closes connections that have timed out during the handshake, during protocol
+ * detection or after being rejected. */
 static void sweep(void *arg)
 {
     struct tls *t = arg;

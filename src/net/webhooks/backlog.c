@@ -25,12 +25,14 @@
 
 struct backlog_writer {
     struct env_job job;
-    bool busy, sync;  /* Whether a job is running, and whether that job syncs the file. */
-    bool unsynced;    /* Data was written after the last sync. */
-    bool lost;        /* The entries between `kept` and the tail were lost. */
-    bool overflowing; /* The tail is too large, and is discarded when this entry ends. */
-    bool mid_entry;   /* The current entry has messages and is not finished. */
-    bool failing;     /* A write error has been logged. */
+    bool busy, sync; /* Whether a job is running, and whether that job syncs the file. */
+    bool unsynced;   /* Data was written after the last sync. */
+    bool lost;       /* The entries between `kept` and the tail were lost. */
+    /* The buffered records exceed their limit, and are discarded at the end of the current log
+     * entry. */
+    bool overflowing;
+    bool mid_entry; /* The current entry has messages and is not finished. */
+    bool failing;   /* A write error has been logged. */
     struct buf tail, batch;
     uint8_t head[RECORD_START_BYTES]; /* A HEAD record to write before the batch. */
     size_t head_len;
@@ -195,8 +197,8 @@ static void choose_file(struct backlog *b)
     w->file = *newest(b);
 }
 
-/* Starts a job that writes the buffered records, syncs if `sync` is true and deletes old files,
- * unless one is running or there is nothing to do. */
+/* Starts a job that writes the buffered records and deletes old files. It also syncs the file if
+ * `sync` is true. Does nothing if a job is already running or there is no work. */
 static void next_job(struct backlog *b, bool sync)
 {
     struct backlog_writer *w = b->writer;
@@ -239,8 +241,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
         if (!w->mid_entry) {
-            /* A MESSAGE record has no head_buf for another field, but every version ignores extra
-             * bytes in a REACH record. */
+            /* The time goes into a REACH record, because a MESSAGE record cannot be extended with
+             * another field. Every version ignores extra bytes in a REACH record. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -250,6 +252,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     b->totals[m->kind]++;
 }
 
+/* Records that all messages up to log entry `index` have been added, and starts writing any new
+ * ones. */
 void backlog_reach(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
@@ -271,6 +275,7 @@ void backlog_reach(struct backlog *b, uint64_t index)
     next_job(b, false);
 }
 
+/* Records that the messages up to log entry `index` are lost, except for those already added. */
 void backlog_skip(struct backlog *b, uint64_t index)
 {
     if (index <= b->reached) {
@@ -283,6 +288,7 @@ void backlog_skip(struct backlog *b, uint64_t index)
     backlog_reach(b, index);
 }
 
+/* Removes the files that contain only messages up to log entry `index`. */
 void backlog_drop(struct backlog *b, uint64_t index)
 {
     while (b->count > 1 && b->files[1].from <= index) {
@@ -290,6 +296,7 @@ void backlog_drop(struct backlog *b, uint64_t index)
     }
 }
 
+/* Records the newest log index in the backlog file and syncs that file. Called once per second. */
 void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;

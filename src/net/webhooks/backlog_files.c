@@ -55,6 +55,8 @@ void record_put_message(struct buf *b, const struct change_message *m)
     end_record(b, at);
 }
 
+/* Appends a record that marks all messages up to log entry `index` as written. `time_ms` is the
+ * time of the messages after it, or 0. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
 {
     size_t at = begin_record(b, RECORD_REACH);
@@ -151,6 +153,7 @@ static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint
     f->bytes = at;
 }
 
+/* Truncates a backlog file to `bytes` and syncs it. */
 int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct error *e)
 {
     int code = env->ops->file_truncate(f, bytes, e);

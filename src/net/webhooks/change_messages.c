@@ -227,8 +227,8 @@ static void on_change(void *arg, const struct change *c)
 
 /* ---- Payments and refunds -------------------------------------------------------------------- */
 
-/* Emits a message for a payment or refund. A backdated payment, which comes from an import or from
- * an order of an older version, is not news and gets none. */
+/* Emits a webhook message for a payment or refund. A backdated payment gets no message, because it
+ * comes from an import or from an order of an older version and did not happen now. */
 static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -250,8 +250,8 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message. A removed event has no number, so its message waits for all
- * earlier ones. */
+/* Emits an event.changed message. A removed event no longer has an event number, so its message is
+ * delivered after all earlier messages of any event. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);

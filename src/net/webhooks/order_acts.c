@@ -7,10 +7,11 @@
 
 #include "store/order_fields.h"
 
-/* Encoded as a u32 transaction, a u8 effect and the order's ID. An amendment continues with the
- * metadata and the price, each preceded by a flag, and a flag for whether it belongs to an earlier
- * act. A change of fields continues with its patch and the booking time, and never causes a
- * message of its own. */
+/* One recorded effect on an order. It is encoded as a u32 transaction number, a u8 effect and the
+ * order's ID. EFFECT_AMEND adds the metadata and the price, each preceded by a flag, and the flag
+ * `belongs`, which is set if an earlier effect of the transaction changed the same order.
+ * EFFECT_ORDER_FIELDS adds its patch and the booking time, and never causes a message of its
+ * own. */
 struct order_act {
     uint32_t transaction;
     uint8_t effect; /* An enum effect_kind, or ACT_STEP. */
@@ -45,6 +46,7 @@ static bool next_act(struct reader *r, struct order_act *out)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
+/* Starts recording the effects of the next transaction in the log entry. */
 void acts_begin(struct order_acts *a)
 {
     a->transaction++;
@@ -59,8 +61,8 @@ static void put_act(struct order_acts *a, int effect, struct span order)
     buf_put_span(&a->list, order);
 }
 
-/* Records a change of an order's metadata or price, and whether it belongs to an earlier effect on
- * that order. */
+/* Records a change of an order's metadata or price, and whether an earlier effect in the same
+ * transaction has already changed that order. */
 static void put_amendment(struct order_acts *a, const struct effect *f)
 {
     struct reader r;
@@ -78,6 +80,7 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     buf_put_u8(&a->list, belongs);
 }
 
+/* Records an effect if it changes an order, and ignores it otherwise. */
 void acts_put(struct order_acts *a, const struct effect *f)
 {
     switch (f->kind) {
@@ -133,8 +136,8 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     return copy;
 }
 
-/* Applies the amendments that follow in the same transaction. `r` is positioned after the act that
- * produced this version. */
+/* Returns the order with the later changes that the same transaction made to its metadata, price
+ * and fields. `r` is positioned after the effect that produced the version `o`. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {
@@ -151,6 +154,9 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return o;
 }
 
+/* Returns the kind of effect that produced the order version *o, and applies that transaction's
+ * later amendments to *o. Returns 0 if there is no such effect, and ACT_STEP if the version needs
+ * no message. `same_seats` is true if the seats did not change. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;
@@ -168,6 +174,7 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     return 0;
 }
 
+/* Frees the recorded effects. Returns false if any were lost for lack of memory. */
 bool acts_free(struct order_acts *a)
 {
     bool whole = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;

@@ -58,8 +58,8 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
 
 /* ---- The window ------------------------------------------------------------------------------ */
 
-/* Appends a copy of a message to the window of undelivered ones. If memory runs out, w->lost
- * records where to read again. */
+/* Adds a copy of a message to the queue of undelivered messages. If memory runs out, w->lost
+ * records the log index from which to read the backlog again. */
 static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
 {
     struct webhook_post *p = w->lost == 0 ? mem_alloc(sizeof *p + m->body.len) : NULL;
@@ -79,7 +79,7 @@ static void add_post(struct webhook *w, const struct change_message *m, uint32_t
     w->bytes += p->len;
 }
 
-/* Removes a message from the window of undelivered ones, and frees it. */
+/* Removes a message from the queue of undelivered messages, and frees it. */
 static void remove_post(struct webhook *w, struct webhook_post *p)
 {
     QUEUE_REMOVE(&w->window, p, next);
@@ -123,7 +123,7 @@ static void on_read(void *arg)
 
 static const struct backlog_handlers found = { .message = on_message, .done = on_read };
 
-/* Starts reading more of the backlog if the window of undelivered messages has space. */
+/* Starts reading more messages from the backlog if the queue of undelivered messages has space. */
 static void fill_window(struct webhook *w)
 {
     if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {

@@ -138,8 +138,9 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
     service_submit(x->o->service, &x->request);
 }
 
-/* Returns whether to save a checkpoint now. State that a new leader needs is saved immediately, and
- * progress periodically. */
+/* Returns whether to save a checkpoint now. `age_ms` is the time since the last save. A change of
+ * status, which a new leader must know, is saved immediately. Delivery progress is saved only
+ * periodically. */
 static bool should_save(const struct tracked_webhook *x, const struct webhook_state *s,
                         uint64_t age_ms)
 {
@@ -170,6 +171,8 @@ void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_st
     }
 }
 
+/* Records the current progress and time when this node starts sending, as the baseline for the next
+ * checkpoint. */
 void checkpoint_begin(struct tracked_webhook *x)
 {
     struct webhook_state s;

@@ -137,6 +137,8 @@ static void on_tick(void *arg)
     w->o.env->ops->timer_start(w->timer, waits ? SOON_MS : TICK_MS);
 }
 
+/* Starts delivery shortly after this node becomes the leader, and stops it when the node loses
+ * leadership. */
 void webhooks_role(struct webhooks *w, int role)
 {
     bool was = w->role == ROLE_LEADER;
@@ -176,6 +178,7 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
     backlog_reach(w->backlog, index);
 }
 
+/* Records a gap in the backlog after a snapshot has replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
     w->first = store_index(store) > w->first ? store_index(store) : w->first;

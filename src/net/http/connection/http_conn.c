@@ -24,6 +24,7 @@
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
 
+/* Closes the connection immediately, without sending its pending responses. */
 void http_conn_kill(struct http_conn *c)
 {
     if (!c->closing) {
@@ -248,8 +249,8 @@ static void write_out(struct http_conn *c)
     }
 }
 
-/* Sends a FIN after the last response, or closes the connection if the client has already closed
- * its side. */
+/* Starts closing a connection whose responses have all been written: sends a FIN, or closes it
+ * outright if the client has already closed its side. */
 static void finish_stream(struct http_conn *c)
 {
     if (c->eof && c->queued == 0) {
@@ -375,6 +376,7 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
     return now >= c->sent_ms + STALLED_MS;
 }
 
+/* Enforces the connection's timeouts and sends stream heartbeats. Called once per second. */
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
     bool idle = c->pipeline.first == NULL && c->reading == NULL;

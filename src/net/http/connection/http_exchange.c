@@ -85,6 +85,7 @@ void exchange_free(struct http_exchange *x)
     h->spare_count++;
 }
 
+/* Frees the pool of reusable exchanges. */
 void exchanges_free_spare(struct http *h)
 {
     while (h->spare != NULL) {
@@ -101,6 +102,8 @@ void exchange_queue(struct http_exchange *x)
     c->exchanges++;
 }
 
+/* Stops reading a request that was rejected after its headers. If `must_close` is true, the
+ * connection ends after the response. */
 void exchange_rejected(struct http_conn *c, bool must_close)
 {
     c->reading = NULL;
@@ -108,6 +111,8 @@ void exchange_rejected(struct http_conn *c, bool must_close)
     c->ending = c->ending || must_close;
 }
 
+/* Returns the buffer for this response: the connection's output if no earlier response is pending,
+ * and otherwise the exchange's own buffer. */
 struct buf *exchange_out(struct http_exchange *x)
 {
     return x->conn->pipeline.first == x ? &x->conn->out : &x->response;
@@ -123,12 +128,15 @@ void exchange_done(struct http_exchange *x)
     http_conn_schedule_flush(c);
 }
 
+/* Closes the connection once the part of the response written so far has been sent. */
 void exchange_cut_off(struct http_exchange *x)
 {
     x->cut_off = true;
     http_conn_schedule_flush(x->conn);
 }
 
+/* Moves buffered responses to the connection's output in request order, and frees the completed
+ * exchanges. */
 void exchanges_collect(struct http_conn *c)
 {
     while (c->pipeline.first != NULL) {
@@ -181,9 +189,9 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
 
 /* ---- Background jobs ------------------------------------------------------------------------- */
 
-/* Runs slow work for a response, such as reading a file or compressing a large text, on a
- * background thread. The exchange may be freed before the job finishes. The server waits for all
- * jobs before it closes. */
+/* A background job does slow work for a response, such as reading a file or compressing a large
+ * text. The exchange may be freed before the job finishes. The server waits for all jobs before it
+ * closes. */
 
 /* Runs a handler's work function on a background thread. */
 static void run(struct env_job *job)

@@ -18,8 +18,8 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* The only list that has a URL and can be long. Its content is the same for every user who may read
- * it. */
+/* The command whose results are paginated here. It returns the only list that has a URL and can be
+ * long. That list is the same for every user who may read it. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
@@ -136,6 +136,7 @@ static struct cached_page *find_page(const struct http *h, const struct list_cur
     return p;
 }
 
+/* Frees prefetched pages that have expired or exceed the memory limit. */
 void paging_drop(struct http *h, uint64_t now_ms)
 {
     size_t bytes = 0;
@@ -266,6 +267,8 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
 
 /* ---- Results of reads ------------------------------------------------------------------------ */
 
+/* Returns a response's JSON without its final "index" member and closing brace, or all of it if it
+ * has no such member. */
 struct span without_index(const struct answer *a)
 {
     uint64_t bytes = facts_read(a->facts).index_bytes;

@@ -299,6 +299,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     buf_put_u8(b, '}');
 }
 
+/* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key,
+ * whose reuse with other arguments gives 422. */
 int problem_status(const struct error *e, bool has_key)
 {
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);

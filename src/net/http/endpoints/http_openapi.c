@@ -8,7 +8,8 @@
 #include "command/command_openapi.h"
 #include "net/http/connection/http_conn.h"
 
-/* Identifies a document. It precedes the generator's input in the work's `in` buffer. */
+/* Identifies a cached OpenAPI document. `streams` selects version 3.2 instead of 3.1. A background
+ * job stores this key at the start of its `in` buffer. */
 struct document_key {
     uint64_t registry_changes;
     bool streams;

@@ -228,7 +228,8 @@ void page_serve_login(struct http_exchange *x)
     struct buf html = BUF_INIT;
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
-    /* The plugin's page replaces this one and keeps its policy, which is the default for routes. */
+    /* The browser later replaces this page with the plugin's page but keeps this
+     * Content-Security-Policy, so it is the default one for plugin routes. */
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "

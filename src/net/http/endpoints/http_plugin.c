@@ -14,7 +14,7 @@
 
 #define PLUGIN_PATH "/x/"
 
-/* A stream waits while this much of it has not been read by the client. */
+/* A streaming route is paused while the client has this many bytes left to read. */
 #define STREAM_BUFFER_BYTES (256 * 1024)
 
 /* ---- Rate limits ----------------------------------------------------------------------------- */
@@ -23,7 +23,7 @@
 #define RATE_SLOTS     16384
 #define RATE_WAYS      4 /* The number of slots in which a counter may be stored. */
 
-/* The requests of one address to one route in the current minute. */
+/* Counts the requests from one address to one route in the current minute. */
 struct rate_counter {
     uint64_t key, ends_ms;
     unsigned count;
@@ -34,8 +34,9 @@ struct route_rates {
     struct rate_counter slots[RATE_SLOTS];
 };
 
-/* Returns the counter for `key`. If its slots are full, the one that has counted least is reused,
- * so that many quiet addresses cannot free a busy one. */
+/* Returns the rate counter for `key`, creating it if needed. If all its slots are in use, the
+ * counter with the lowest count is replaced, so that requests from many other addresses cannot
+ * reset the counter of a busy one. */
 static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key, uint64_t now_ms)
 {
     struct rate_counter *least = NULL;
@@ -51,7 +52,8 @@ static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key
     return least;
 }
 
-/* Counts the request. Returns 0, or the seconds that its address must wait. */
+/* Counts the request toward the route's rate limit. Returns 0 if it is allowed, and otherwise the
+ * seconds that its address must wait. */
 static unsigned count_request(struct http_exchange *x, const struct route_terms *terms)
 {
     struct http *h = x->conn->server;
@@ -218,6 +220,7 @@ void plugin_resume_stream(struct http_exchange *x)
     }
 }
 
+/* Detaches the exchange from its plugin route, which stops a streamed response. */
 void plugin_release(struct http_exchange *x)
 {
     if (x->route != NULL) {
@@ -262,7 +265,9 @@ static bool is_basic_from_browser(const struct http_exchange *x, struct span val
            text_ieq(span_make(value.data, 6), span_of("Basic "));
 }
 
-/* Appends the headers for struct route_request, without the credentials of the node's users. */
+/* Appends the request's headers as "name:value" lines for a plugin. Guest cookies and staff
+ * credentials are left out. `logged_in` is true if the node used the Authorization header to
+ * authenticate the request. */
 static void put_request_headers(const struct http_exchange *x, bool logged_in, struct buf *out)
 {
     const char *head = (const char *)x->in.head.data;
@@ -289,7 +294,8 @@ static void put_request_headers(const struct http_exchange *x, bool logged_in, s
     }
 }
 
-/* Checks that the user has the route's access level. Otherwise it responds and returns false. */
+/* Returns true if the user has the route's access level. Otherwise responds with an error or the
+ * login page, and returns false. */
 static bool check_user(struct http_exchange *x, int access)
 {
     if (x->user.access >= access) {
@@ -308,7 +314,8 @@ static bool check_user(struct http_exchange *x, int access)
     return false;
 }
 
-/* Identifies the guest, and gives a new one a cookie. Otherwise it responds and returns false. */
+/* Identifies the guest, and sets a cookie if the guest is new. Returns false after responding with
+ * an error, for example if the shop is disabled. */
 static bool identify_guest(struct http_exchange *x)
 {
     if (!shop_is_open(x->conn->server)) {

@@ -210,7 +210,9 @@ static bool serve_stream(struct http_stream *s)
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
-        } /* Otherwise the node has BEGIN_MS to catch up. */
+            /* If the stream was not ended above, it stays open so that this node has BEGIN_MS to
+             * catch up. */
+        }
         return true;
     }
     while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
@@ -323,7 +325,9 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
             has_index = true;
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
-        } else if (!resumes) { /* A reconnecting browser would give up after an error. */
+            /* An unknown parameter is ignored on a reconnect, because a browser stops reconnecting
+             * after an error. */
+        } else if (!resumes) {
             respond_error(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
                           "a stream does not support the parameter '%.*s'",
                           SPAN_ARG(text_beginning(pair, 60)));

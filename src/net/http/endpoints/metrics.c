@@ -114,7 +114,8 @@ static const struct service_events events = { .role = on_role,
 
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }
 
-/* Writes the request counters of one command. Error codes that share a public name are added up. */
+/* Writes the request counters of one command. Error codes that clients see under the same name
+ * share one counter. */
 static void write_outcomes(const struct command_metric *c, struct buf *out)
 {
     for (int code = 0; code < ERR_COUNT_; code++) {

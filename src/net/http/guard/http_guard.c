@@ -165,6 +165,8 @@ static bool is_write_request(const struct http_exchange *x)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
+/* Returns true if local clients have admin access without logging in, because the profile has no
+ * users and does not describe a public node. */
 bool guard_trusts_local(const struct http *h)
 {
     const struct config_web *web = h->o.web;
@@ -196,8 +198,9 @@ static bool is_safe_for_plugin(const struct http_exchange *x)
     return (own_page && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
 }
 
-/* Checks the origin and the type of a request that may change something. If they are not
- * acceptable, it responds and returns false. */
+/* Returns true if a write request has an acceptable origin and content type. Otherwise responds
+ * with an error. `foreign` is true if the request comes from another site that `web.origins` does
+ * not list. */
 static bool check_write(struct http_exchange *x, bool foreign)
 {
     bool json = is_json(get_header(x, "content-type"));

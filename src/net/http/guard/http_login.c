@@ -34,7 +34,8 @@ struct login_job {
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
     bool ok;
-    struct buf name, password; /* For an API key, `name` is its key in the store. */
+    /* For an API key, `name` is the store key under which its record is kept. */
+    struct buf name, password;
 };
 
 /* Returns a buffer's contents as a span whose pointer is never NULL. */
@@ -196,8 +197,8 @@ static void start_next_job(struct http *h)
     }
 }
 
-/* Queues a background password check, which takes over `name` and `password`. Responds with an
- * error if the queue is full. */
+/* Queues a background password check, which takes ownership of the `name` and `password` buffers.
+ * Responds with an error if the queue is full. */
 static void job_start(struct http_exchange *x, struct buf *name, struct buf *password)
 {
     struct http *h = x->conn->server;

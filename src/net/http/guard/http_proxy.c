@@ -78,6 +78,7 @@ static bool peer_is_trusted(const struct http_exchange *x)
     return is_trusted(x->conn->server->proxies, x->conn->peer.address);
 }
 
+/* Returns true if the profile sets `web.proxies` or `web.url`. */
 bool proxy_expected(const struct http *h)
 {
     return h->proxies->count > 0 || h->proxies->origin.len > 0;
@@ -217,8 +218,9 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
     return f;
 }
 
-/* Returns what the outermost trusted proxy put into `header`, or else into the parameter `name` of
- * Forwarded (NULL: there is no such parameter). The result is empty if the peer is not trusted. */
+/* Returns the value that the outermost trusted proxy put into `header`. Without that header,
+ * returns the parameter `name` of the Forwarded header, unless `name` is NULL. The result is empty
+ * if the peer is not trusted. */
 static struct span forwarded_value(const struct http_exchange *x, const char *header,
                                    const char *name)
 {

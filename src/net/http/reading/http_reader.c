@@ -206,7 +206,7 @@ static void trim_values(struct http_request *q)
     }
 }
 
-/* Accepts HTTP/1.0 and HTTP/1.1. For anything else, fails the parser and returns false. */
+/* Accepts HTTP/1.0 and HTTP/1.1. For anything else, records a parse error and returns false. */
 static bool check_version(struct http_reader *r, struct span version)
 {
     struct http_request *q = r->request;
@@ -280,8 +280,8 @@ static bool split_target(struct http_reader *r, struct span target)
     return true;
 }
 
-/* Validates and stores the Host header, which only HTTP/1.0 may omit. Returns false after failing
- * the parser. */
+/* Validates and stores the Host header, which only HTTP/1.0 may omit. If it is invalid, records a
+ * parse error and returns false. */
 static bool parse_host(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -299,7 +299,7 @@ static bool parse_host(struct http_reader *r)
     return true;
 }
 
-/* Returns true if a header called `name` contains `word` in its comma-separated list. */
+/* Returns true if a header called `name` contains `token` in its comma-separated list. */
 static bool list_has(const struct http_request *q, const char *name, const char *token)
 {
     struct span list;
@@ -353,8 +353,8 @@ static bool is_followed_by_tab(struct span value)
     return *p == '\t';
 }
 
-/* Determines from Content-Length or Transfer-Encoding how the body ends. Returns false after
- * failing the parser if they are invalid or ambiguous. */
+/* Determines from Content-Length or Transfer-Encoding how the body ends. If they are invalid or
+ * ambiguous, records a parse error and returns false. */
 static bool parse_framing(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -383,8 +383,8 @@ static bool parse_framing(struct http_reader *r)
     return true;
 }
 
-/* Handles the Expect header, which may only be 100-continue. Returns false after failing the
- * parser. */
+/* Handles the Expect header, which may only be 100-continue. For any other value, records a parse
+ * error and returns false. */
 static bool parse_expect(struct http_reader *r)
 {
     struct http_request *q = r->request;

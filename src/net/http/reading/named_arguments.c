@@ -139,8 +139,8 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
     }
 }
 
-/* Returns true if a positional argument starts with "--". The positional arguments must then follow
- * a "--" separator, so that it is not parsed as an option. */
+/* Returns true if a positional argument starts with "--". A "--" separator must then precede the
+ * positional arguments, so that none is parsed as an option. */
 static bool needs_dashes(const struct collector *g)
 {
     const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;

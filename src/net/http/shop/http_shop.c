@@ -50,10 +50,10 @@ static const struct command_def *find_declared(const struct registry *registry, 
     return found;
 }
 
-/* Returns the guest command at this path, or NULL. A new built-in command whose name a user's
- * command has taken stays at /shop/usher:NAME, and at /shop/NAME unless that route is declared. The
- * shop's original commands cannot be reached that way, so that guests never bypass a policy's copy.
- */
+/* Returns the guest command at this path, or NULL. If a user's command has the name of a newer
+ * built-in command, the built-in one is still served at /shop/usher:NAME, and at /shop/NAME unless
+ * another command declares that route. The shop's original commands have no such fallback, so that
+ * guests cannot bypass a policy that overrides them. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
@@ -135,7 +135,7 @@ void shop_serve(struct http_exchange *x)
     if (run != NULL && run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
-        /* If it is NULL, an error was already sent and x may have been freed. */
+        /* If `run` is NULL, an error was already sent and x may have been freed. */
     } else if (run != NULL) {
         x->user = (struct policy_user){ .name = span_of(GUEST_USER),
                                         .access = ACCESS_PUBLIC,

@@ -8,7 +8,8 @@
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
 
-#define WAITING_LIST_MS 3600000 /* How long a waiting list entry counts as a hold. */
+/* How long a waiting list entry counts toward the quota of holds. */
+#define WAITING_LIST_MS 3600000
 /* How long a provisional hold counts if its client disconnects before the response. */
 #define HOLD_MS         600000
 #define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
@@ -145,6 +146,8 @@ bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
            shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
+/* Counts the seats that a call requests toward the quotas of the guest's address until its result
+ * is known. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 {
     struct http *h = x->conn->server;
@@ -169,6 +172,8 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
     return true;
 }
 
+/* Replaces the provisional count from shop_reserve_quota() with the command's result. `order` is
+ * the resulting order or NULL, and `granted` is true if the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
     struct shop_request *visit = x->shop;

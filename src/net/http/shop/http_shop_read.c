@@ -107,8 +107,9 @@ void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if a list element's status is one of `states`, which may be NULL for none. If
- * `paged` is true, the marker at the end of a truncated list also counts. */
+/* Returns true if the `status` of the JSON object `element` is one of `states`. `states` may be
+ * NULL, which matches nothing. If `paged` is true, it also accepts the {"more": ...} element that
+ * ends a truncated list. */
 static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -271,8 +272,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Collects the orders of one of this browser's earlier guest identities, and continues with the
- * next. */
+/* Adds the orders of one guest identity that this browser used earlier to the response, and
+ * continues with the next identity. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -310,8 +311,8 @@ void shop_orders(struct http_exchange *x)
 
 void shop_order(struct http_exchange *x) { submit_route_command(x, on_order_result); }
 
-/* The QR code contains the URL of the order's page but not the guest's key, so a photo of a ticket
- * cannot be used to change the order. */
+/* Responds with the QR code for the order in `a`. The code contains the URL of the order's page but
+ * not the guest's key, so a photo of a ticket cannot be used to change the order. */
 void on_ticket_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;

@@ -27,8 +27,8 @@ struct span shop_key_secret(const struct http_exchange *x)
     return c != NULL ? store_record(cluster_store(c), span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
 }
 
-/* Adds a Set-Cookie header. If the page is in another site's frame, browsers keep only a
- * partitioned cookie, which must be Secure. */
+/* Adds a Set-Cookie header. `framed` is true if the page is in another site's frame, where browsers
+ * keep only a partitioned cookie, which must be Secure. */
 static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
@@ -96,9 +96,9 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
-/* The cookie is set with the page, so that two concurrent API requests do not create two guests.
- * Only the page request reveals that it is in another site's frame, so the partitioned cookie is
- * renewed here. */
+/* Sets the guest cookie when the shop page is served, so that two concurrent API requests do not
+ * create two guests. Only the request for the page shows whether it is in another site's frame, so
+ * the partitioned cookie for that case is renewed here. */
 void shop_set_page_cookie(struct http_exchange *x)
 {
     struct guest g;

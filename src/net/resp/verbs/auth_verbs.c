@@ -284,8 +284,8 @@ void auth_hello(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* The count of wrong passwords is deliberately kept. Otherwise RESET would allow unlimited
- * guesses. */
+/* Makes the connection unauthenticated again. The count of wrong passwords is kept, because
+ * otherwise RESET would allow unlimited guesses. */
 void auth_reset(struct resp_conn *c)
 {
     c->user = access_anonymous(c->server->o.access);

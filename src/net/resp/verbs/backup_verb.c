@@ -25,6 +25,7 @@ struct conn_backup {
     bool chunk_pending; /* True while a chunk is being produced. */
 };
 
+/* Appends a JSON object that describes a backup: its log index, size, digest, time and source. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes)
 {
     char text[24];
@@ -84,6 +85,8 @@ static void on_chunk(void *arg, int status, const struct error *e, struct buf *b
     }
 }
 
+/* Requests the next chunk of a running backup once the client has read most of the pending
+ * output. */
 void backup_pump(struct resp_conn *c)
 {
     struct conn_backup *x = c->backup;

@@ -15,6 +15,8 @@
 #include "base/json_read.h"
 #include "net/resp/verbs.h"
 
+/* Responds to an EXEC or BATCH with an array header, and starts the `count` requests in `list`,
+ * whose responses become the elements. */
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count)
 {
@@ -38,7 +40,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
 }
 
 /* Returns true if the request may be part of an EXEC or BATCH, and otherwise responds with an
- * error. A verb qualifies only if it returns one immediate response. */
+ * error. `v` is its protocol command, or NULL. A protocol command qualifies only if it returns one
+ * immediate response. */
 static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
 {
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
@@ -58,6 +61,8 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req,
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
+/* Starts the next requests of an EXEC or BATCH. Consecutive writes start together, and any other
+ * request runs alone. */
 void parts_run(struct resp_conn *c)
 {
     while (c->next_part != NULL && !c->closing) {

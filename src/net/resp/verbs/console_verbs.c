@@ -135,6 +135,8 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     }
 }
 
+/* Resumes a paused statement once the client has read its output, and starts the next waiting
+ * statement if none is running. */
 void console_pump(struct resp_conn *c)
 {
     if (c->task != NULL && c->task_paused && stream_bytes(c) <= STREAM_BYTES_SOFT / 2) {

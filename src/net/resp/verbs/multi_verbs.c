@@ -175,9 +175,9 @@ static void submit(struct resp_conn *c, struct resp_request *req, struct buf *en
     service_submit_transaction(c->server->o.service, &req->request);
 }
 
-/* Handles the leader's response to WATCH. The guards that this WATCH added are first in the list.
- * After an error they stay in a failing state, so a client that ignores the error cannot run its
- * transaction unguarded. */
+/* Handles the leader's response to WATCH by recording the current state of each newly watched
+ * event. Those events are first in the list. After an error they count as changed, so EXEC fails
+ * even if the client ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -270,7 +270,8 @@ static bool guards_hold_locally(const struct resp_conn *c)
     return g == NULL;
 }
 
-/* Copies the leader's results into the responses of the parts that it ran. */
+/* Copies the results of a transaction into the responses of the queued commands that the leader
+ * ran. */
 static void copy_results(struct resp_request *req, struct span results)
 {
     struct reader r;

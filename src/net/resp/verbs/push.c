@@ -90,8 +90,8 @@ static size_t unsent_push_bytes(const struct resp_conn *c)
     return c->pushed_queued + c->pushed_out + c->pushed_sending;
 }
 
-/* Pushes the available updates of a resumed subscription, until none is left or too much output is
- * unsent. */
+/* Pushes the available updates to a subscriber of event:ID:INDEX, until none is left or too much
+ * output is unsent. */
 static void on_reader_update(void *arg)
 {
     struct subscription *s = arg;
@@ -114,6 +114,7 @@ static void on_reader_update(void *arg)
     c->pushes_blocked = true;
 }
 
+/* Sends the updates that subscribers of event:ID:INDEX could not be sent earlier. */
 void push_resume(struct resp_conn *c)
 {
     c->pushes_blocked = false;
@@ -127,6 +128,7 @@ void push_resume(struct resp_conn *c)
     }
 }
 
+/* Returns true if the connection is subscribed to an event, and not only to Sentinel channels. */
 bool push_follows_event(const struct resp_conn *c)
 {
     const struct subscription *s = c->subs;
