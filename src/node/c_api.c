@@ -253,7 +253,7 @@ static void on_ready_response(void *arg, int ok, const char *text, size_t size)
     atomic_store(&w->state, ok ? 1 : 2);
 }
 
-/* Waits a few milliseconds. In USHER_CALLER mode, it also runs the event loop. */
+/* Waits a few milliseconds. In USHER_CALLER mode, it also runs one event loop iteration. */
 static void wait_briefly(struct usher_node *u)
 {
     struct pollfd fd = { .fd = usher_fd(u), .events = POLLIN };

@@ -133,8 +133,8 @@ static void on_drained(void *arg) { close_clients(arg); }
 
 static void on_drain_timeout(uv_timer_t *timer) { close_clients(timer->data); }
 
-/* Counts one of the shutdown's first steps as done. After the last one, starts draining the client
- * connections. */
+/* Called when the leadership transfer or the scripts' `stop` hooks have finished. Once both have,
+ * it starts draining the client connections. */
 static void stop_step(struct node *n)
 {
     if (--n->stop_waits == 0) {
