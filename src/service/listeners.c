@@ -57,6 +57,7 @@ void notify_fatal(struct service *s, const struct error *e, bool stop_process)
     NOTIFY(s, fatal, e, stop_process);
 }
 
+/* Notifies the listeners that a request has finished with `code` after `took_ns`. */
 void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns)
 {
     NOTIFY(s, answered, command, code, took_ns);

@@ -112,7 +112,8 @@ static void retry_if_policy_pending(const struct pending *p, struct error *e)
     }
 }
 
-/* Looks up a request's command, and then runs it if it is a node command or queues it otherwise. */
+/* Looks up a request's command. A node command runs immediately on this node, and any other command
+ * is queued. */
 static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
@@ -143,8 +144,8 @@ static int accept_transaction(struct pending *p, struct error *e)
     return rc;
 }
 
-/* Creates and routes the pending request for `r`, or rejects it. `transaction` is true for an EXEC
- * with several commands. */
+/* Creates and routes the pending request for `r`, or rejects it. `transaction` is true if `r` is an
+ * encoded WATCH or EXEC (requests/transaction.h). */
 static void submit(struct service *s, struct request *r, bool transaction)
 {
     struct error e;
@@ -329,6 +330,7 @@ void service_free(struct service *s)
 
 /* ---- Accessors --------------------------------------------------------------------- */
 
+/* Fills in the callbacks through which scripts submit requests to the service. */
 void service_sink(struct service *s, struct request_sink *out)
 {
     *out = (struct request_sink){ .service = s,

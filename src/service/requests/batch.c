@@ -30,8 +30,8 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Limits the time spent on batches in one iteration. Batches of rejections propose nothing, so a
- * full pipeline would never stop them. */
+/* Limits the time spent on batches in one iteration. A batch that contains only rejections proposes
+ * no entry, so the limit on entries in flight would never end a series of them. */
 #define TURN_TIME_NS    (2 * BATCH_TIME_NS)
 /* A log entry costs the nodes about as much as twenty bookings. While an entry is in flight, a
  * queue with fewer than GATHER_REQUESTS requests therefore waits for more, for at most GATHER_NS
@@ -86,10 +86,10 @@ static void requeue_group(struct service *s, struct response_group *g)
     }
 }
 
-/* Returns true if a group of responses that wrote nothing may be sent. */
+/* Returns true if a group of requests that wrote nothing may get its responses. Leadership must be
+ * confirmed, and the entries that the responses depend on must have committed. */
 static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
-    /* A confirmed round is ready once no entry that it depends on is still in flight. */
     const struct response_group *first = s->batches->flight.first;
     if (g->kind == GROUP_ENTRY || !g->confirmed) {
         return false;
@@ -102,7 +102,8 @@ static bool is_round_ready(const struct service *s, const struct response_group 
     return true;
 }
 
-/* Moves confirmed rounds whose entries have all committed to the list of ready responses. */
+/* Moves each group that is_round_ready() accepts to the list of responses that are ready to
+ * send. */
 static void release_ready_rounds(struct service *s)
 {
     struct response_group *next;
@@ -115,8 +116,9 @@ static void release_ready_rounds(struct service *s)
     }
 }
 
-/* Handles the result of a leadership check. If the check failed, the requests are requeued instead
- * of rejected. */
+/* Handles the result of the leadership check for a group of requests that wrote nothing. If the
+ * check failed, the requests are queued again, and evaluation pauses until the next role change or
+ * tick. */
 static void on_round_confirmed(void *group, int status)
 {
     struct response_group *g = group;
@@ -138,8 +140,8 @@ static void on_round_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Delays a group of responses that wrote nothing until this node has confirmed that it is still the
- * leader. */
+/* Starts a leadership check for a group of requests that wrote nothing. Their responses wait until
+ * it succeeds. */
 static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
@@ -173,8 +175,8 @@ static void stay_awake(struct service *s, uint64_t commit_at_ns)
     }
 }
 
-/* Proposes the batch as a log entry, and queues its responses until the commit. A batch that wrote
- * nothing only confirms leadership. */
+/* Proposes the batch as a log entry, and keeps its responses until that entry commits. If the batch
+ * wrote nothing, no entry is proposed and the responses wait for a leadership check. */
 static void close_batch(struct service *s, struct batch *b)
 {
     struct batches *all = s->batches;
@@ -368,6 +370,8 @@ static void retry_or_fail_group(struct response_group *g)
     }
 }
 
+/* Handles the loss of leadership for the log entries from index `first` on, by retrying or failing
+ * their requests. */
 void batch_undone(struct service *s, uint64_t first)
 {
     struct response_groups old = s->batches->flight;

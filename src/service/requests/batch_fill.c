@@ -41,8 +41,9 @@ static bool is_final_result(int code)
     }
 }
 
-/* Stores a request's outcome under its ID, so that a retry gets the same result. A success is also
- * recorded for resend detection, if that applies. */
+/* Stores a request's outcome under its ID, so that a retry gets the same result. If the ID was
+ * generated for resend detection, a success is also stored under a second ID that a resent write
+ * can find (see resend.h). */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
@@ -235,7 +236,8 @@ static bool is_full(struct service *s, const struct batch *b)
            s->env->ops->mono_ns(s->env) >= b->stop_ns;
 }
 
-/* Shows the policy the next queued requests, so that it can prefetch the data that they need. */
+/* Passes the next queued requests to the policy, so that it can prefetch the data that they
+ * need. */
 static void look_ahead(struct service *s)
 {
     const struct call *calls[POLICY_LOOK_AHEAD];

@@ -32,7 +32,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     service_wake(s);
 }
 
-/* Starts housekeeping and queued requests once the leader can evaluate them. */
+/* Schedules housekeeping and the queued requests when the leader becomes ready to evaluate them. */
 static void on_ready(void *arg)
 {
     struct service *s = arg;

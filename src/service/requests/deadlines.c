@@ -96,8 +96,9 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
     }
 }
 
-/* A response callback may finish node commands and thereby free their requests. The overdue
- * requests are therefore collected first, and node commands are never among them. */
+/* Sends an error to every overdue request. They are collected first, because a response callback
+ * may finish node commands and thereby free their requests. Node commands are never overdue, so the
+ * collected requests stay valid. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };

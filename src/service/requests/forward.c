@@ -181,6 +181,8 @@ void forward_send(struct pending *p)
     put_request(s->forwarding, p);
 }
 
+/* Sends the frame of buffered requests to the leader. If that fails, they are marked to be sent
+ * again. */
 void forward_flush(struct service *s)
 {
     struct forwarding *f = s->forwarding;
@@ -197,7 +199,7 @@ void forward_flush(struct service *s)
     }
 }
 
-/* Records that a write may be in a log, which is the case once it has been sent. */
+/* Sets may_be_in_log if the request is a write that has already been sent to a leader. */
 static void mark_if_sent(struct pending *p)
 {
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
@@ -257,7 +259,9 @@ struct leader_response {
     uint64_t number;
     unsigned outcome;
     struct span json, code, message, hint, fields;
-    struct span facts; /* From the preceding record; data is NULL if there was none. */
+    /* The response's metadata, from the preceding record. Its data is NULL if the leader sent
+     * none. */
+    struct span facts;
 };
 
 /* Decodes one response from the leader. Returns false if it is malformed. */
@@ -312,8 +316,8 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
     buf_free(&recovered);
 }
 
-/* Completes the forwarded request that a response refers to, or keeps it for resending if the
- * leader could not decide it. */
+/* Completes the forwarded request that a response refers to. If the receiver was not the leader or
+ * the outcome is unknown, the request is kept and sent again. */
 static void handle_response(struct service *s, const struct leader_response *a)
 {
     struct pending *p = find_slot(s->forwarding, a->number);

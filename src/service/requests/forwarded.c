@@ -20,7 +20,7 @@
 struct forwarding_peer {
     struct forwarding_peer *next;
     struct buf responses; /* The frame of responses that is sent at the end of this iteration. */
-    struct buf facts;     /* Scratch space for the facts of one response. */
+    struct buf facts; /* Scratch space for the metadata of one response (command/answer_facts.h). */
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
@@ -37,6 +37,7 @@ static void send_responses(struct service *s, struct forwarding_peer *to)
     to->responses.failed = false;
 }
 
+/* Sends the buffered responses to each node that has forwarded requests. */
 void forwarded_flush(struct service *s)
 {
     for (struct forwarding_peer *n = s->forwarding_peers; n != NULL; n = n->next) {
@@ -75,7 +76,9 @@ static struct buf *begin_response(struct pending *p, uint64_t number)
     return &to->responses;
 }
 
-/* Starts the record of a response, preceded by the record of its facts in the same frame. */
+/* Appends a record with the response's metadata (command/answer_facts.h) to the frame for the
+ * forwarding node, and then starts the record of the response itself. Returns the frame, to which
+ * the caller appends the outcome. */
 static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
 {
     struct buf *b = begin_response(p, FACTS_NUMBER), *facts = &p->peer->facts;
@@ -95,8 +98,8 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
     return b;
 }
 
-/* Returns the error's fields without `free_nearby` and `possible`. An old follower builds those
- * from the hint and would otherwise show them twice. */
+/* Returns the error's JSON fields without the seat suggestions `free_nearby` and `possible`. A
+ * follower of an older version builds those from the hint and would otherwise show them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
     uint64_t offers = facts_read(a->facts).offer_bytes;
@@ -238,7 +241,8 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
     pending_route(p);
 }
 
-/* The frame is read twice: first to validate it and count the arguments and roles, then to fill
+/* Queues the requests in a frame from the node at `address`. Returns false if the frame is
+ * malformed. It is read twice: first to validate it and count the arguments and roles, then to fill
  * arrays of that size. */
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len)
 {

@@ -29,7 +29,8 @@ struct node_run {
     struct request proxy; /* The copy of the request that the script receives. */
     struct shared_args *args;
     struct pending *pending;
-    /* The client's session index, shared by the requests that the script makes. */
+    /* The newest log index that the client has seen. The requests that the script makes share it,
+     * so that they read the client's writes. */
     uint64_t seen_index;
 };
 
@@ -106,6 +107,7 @@ void node_command_cancel(struct pending *p)
     }
 }
 
+/* Frees the state of a running node command at shutdown, without a response. */
 void node_command_drop(struct pending *p)
 {
     if (p->run != NULL) {
@@ -150,6 +152,8 @@ static struct request *streaming_client(struct request *r)
     return to != NULL && to->output != NULL ? to : NULL;
 }
 
+/* Sends a node command's intermediate output to its client. Returns false if the command should
+ * wait because the client is not keeping up. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
     struct request *to = streaming_client(r);

@@ -1,5 +1,6 @@
-/* Recovers the facts of a response from the JSON or error text that an old leader sent. If memory
- * runs out, the `facts` buffer is marked as failed. */
+/* A leader before version 0.3.0 sends no metadata ("facts", see command/answer_facts.h) with a
+ * response. This file recovers it from the response's JSON or error text. If memory runs out, the
+ * `facts` buffer is marked as failed. */
 #include "base/json.h"
 #include "base/json_find.h"
 #include "base/limits.h"
@@ -51,8 +52,8 @@ static void put_order(struct buf *facts, struct span json)
     facts_put_number(facts, FACT_SEATS, count_seats(json));
 }
 
-/* Adds the response's log index to the facts. Only an "index" that is the last member of the JSON
- * object counts, because that is where the leader puts it. */
+/* Appends the response's log index to its metadata in `facts`. Only an "index" that is the last
+ * member of the JSON object counts, because that is where the leader puts it. */
 static void put_index(struct buf *facts, struct span json)
 {
     struct span raw;
@@ -65,6 +66,8 @@ static void put_index(struct buf *facts, struct span json)
     }
 }
 
+/* Appends to `facts` the metadata of a successful response, recovered from the JSON that a leader
+ * before version 0.3.0 sent. */
 void old_leader_result(struct buf *facts, struct span json)
 {
     char next[NEXT_BYTES_MAX];
@@ -77,6 +80,8 @@ void old_leader_result(struct buf *facts, struct span json)
     put_index(facts, json);
 }
 
+/* Appends to `facts` the metadata of an error, recovered from the text that a leader before version
+ * 0.3.0 sent. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields)
 {

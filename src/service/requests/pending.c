@@ -18,7 +18,9 @@
 #define POOL_REQUESTS 256 /* Number of requests allocated in one block. */
 
 #define TICK_MS      100
-#define TICK_LONG_MS 500 /* The tick scans all requests, so it runs less often above TICK_MANY. */
+/* The tick scans all requests, so it uses this longer interval when more than TICK_MANY are
+ * pending. */
+#define TICK_LONG_MS 500
 #define TICK_MANY    8192
 
 /* A freed request keeps the buffers of its parsed call, because the next request is probably
@@ -187,6 +189,7 @@ struct pending *pending_pop(struct pending_list *l)
     return p;
 }
 
+/* Starts the timer that checks deadlines and resends forwarded requests, unless it is running. */
 void service_start_tick(struct service *s)
 {
     if (!s->ticking) {
@@ -195,6 +198,9 @@ void service_start_tick(struct service *s)
     }
 }
 
+/* If another node forwarded this request, tells that node that it was not evaluated, frees it and
+ * returns true. A command of a transaction is reported to its transaction instead. Returns false,
+ * without doing anything, for a local client's request. */
 bool pending_return_to_sender(struct pending *p)
 {
     if (p->origin->return_to_sender == NULL) {
@@ -208,6 +214,8 @@ bool pending_return_to_sender(struct pending *p)
     return true;
 }
 
+/* Queues a request as a read or a write. If this node is not the leader, a request that another
+ * node forwarded is handed back to that node instead. */
 void pending_route(struct pending *p)
 {
     struct service *s = p->service;

@@ -102,8 +102,9 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
     response_group_reject(w->responses, p, e);
 }
 
-/* Routes a linearizable read: the leader confirms its leadership first, and a follower forwards the
- * read or waits for a leader. */
+/* Routes a linearizable read. The leader adds it to the group that waits for a leadership check. A
+ * follower forwards it to the leader, unless another node forwarded it here, in which case that
+ * node must retry. Without a usable leader, the read is queued. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)
 {
     if (service_leads(s) && !s->leadership_in_doubt) {
@@ -135,8 +136,8 @@ static void confirm_missing(struct service *s, struct window *w, struct pending 
     }
 }
 
-/* Runs a read against the committed state. A "not found" result is passed to confirm_missing(),
- * because this node may be behind. */
+/* Runs a read against the committed state. If it finds nothing, this node may be behind, so
+ * confirm_missing() repeats it on the leader's state. */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);
@@ -222,7 +223,8 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
     evaluate_read(s, w, p);
 }
 
-/* Requeues or rejects a group of linearizable reads when the leadership check has finished. */
+/* Continues a group of linearizable reads when the leadership check has finished. They are
+ * evaluated if it succeeded, rejected if there is no quorum, and otherwise routed again. */
 static void on_reads_confirmed(void *group, int status)
 {
     struct response_group *g = group;

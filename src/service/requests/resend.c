@@ -39,7 +39,8 @@ bool resend_read(struct span id, struct resend *out)
     return strcmp(text, again) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
 }
 
-/* Formats the derived ID of identical write number `n` in a time slice. */
+/* Formats the ID under which the result of a write is stored for resend detection. `n` is the
+ * number of identical writes before it in the time slice `slice`. */
 static struct span result_id(const struct resend *r, uint64_t args_digest, uint64_t slice,
                              uint64_t n, char out[RESEND_ID_BYTES])
 {
@@ -48,7 +49,8 @@ static struct span result_id(const struct resend *r, uint64_t args_digest, uint6
     return span_make(out, (size_t)len);
 }
 
-/* Returns true if the store has a result for identical write number `n` in a time slice. */
+/* Returns true if the store has the result of the write that had `n` identical writes before it in
+ * the time slice `slice`. */
 static bool has_result(const struct store *store, struct span user, const struct resend *r,
                        uint64_t args_digest, uint64_t slice, uint64_t n)
 {
@@ -78,6 +80,8 @@ static uint64_t count_identical(const struct store *store, struct span user, con
     return low;
 }
 
+/* Returns the ID of the stored result of the earlier write that `r` repeats, or an empty span if
+ * there is none. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
@@ -97,6 +101,7 @@ struct span resend_of(const struct store *store, struct span user, const struct 
     return span_make("", 0);
 }
 
+/* Returns the ID under which to store the result of `r`, so that a later resend finds it. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
                         uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {

@@ -43,6 +43,8 @@ static void send_ready_responses(struct service *s)
     stage_leave(before);
 }
 
+/* Processes the pending requests at the end of an event loop iteration: sends responses, evaluates
+ * or forwards writes, and serves reads. */
 void service_turn(void *arg)
 {
     struct service *s = arg;
@@ -67,6 +69,8 @@ void service_turn(void *arg)
     forwarded_flush(s);
 }
 
+/* Periodically fails overdue requests and resends forwarded ones. It also resumes evaluation after
+ * a failed leadership check. */
 void service_tick(void *arg)
 {
     struct service *s = arg;

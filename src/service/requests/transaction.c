@@ -29,6 +29,7 @@ struct transaction {
     struct part_result results[];
 };
 
+/* Returns true if the event has not changed or been removed since a client started watching it. */
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event)
 {
     const struct event *ev = store_event(store, event);
@@ -76,9 +77,9 @@ static void respond(struct transaction *t, struct response_group *g)
     policy_response_free(&a);
 }
 
-/* Counts one part as finished. After the last part, it responds to the transaction or retries it.
- * The request is freed with its response group and never here, because callers may be iterating
- * over requests. */
+/* Counts one command of a transaction as finished. After the last one, it responds to the
+ * transaction, or retries it if leadership was lost. The request is freed with its response group
+ * and never here, because callers may be iterating over requests. */
 static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
@@ -173,8 +174,9 @@ static void free_parts(struct pending_list *parts)
     }
 }
 
-/* Creates a request for each command. The parts share a copy of the arguments, because the client
- * may disconnect while they run. Returns false if memory runs out. */
+/* Creates one request for each command of the transaction and appends it to `out`, without queueing
+ * it. The requests share a copy of the arguments, because the client may disconnect while they run.
+ * Returns false if memory runs out. */
 static bool make_parts(struct transaction *t, const struct transaction_scan *found,
                        struct pending_list *out)
 {
@@ -212,7 +214,8 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
     return made == t->count;
 }
 
-/* Returns whether an earlier attempt ran one of the parts after the guards were set. */
+/* Returns whether an earlier attempt at this transaction has already run its first write, at a log
+ * index above `after`. */
 static bool ran_before(const struct pending_list *parts, const struct store *store, uint64_t after)
 {
     for (struct pending *part = parts->first; part != NULL; part = part->next) {
@@ -228,8 +231,9 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     return false;
 }
 
-/* Puts the parts at the front of the queue if the guards hold or an earlier attempt has begun, and
- * sets *started accordingly. Returns 0, ERR_BUSY or ERR_NOMEM. */
+/* Puts the transaction's commands at the front of the queue if the watched events are unchanged or
+ * an earlier attempt has already begun to run them. Sets *started to whether it did. Returns 0,
+ * ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {

@@ -24,7 +24,8 @@ struct active_policy {
 
     /* Errors of the active policy, or the location of the load failure. */
     struct policy_errors errors;
-    struct policy_errors plugin_errors; /* Its location is the name of the plugin. */
+    /* Errors of plugins. Here, `location` holds the name of the plugin. */
+    struct policy_errors plugin_errors;
 };
 
 struct active_policy *active_policy_new(struct span first, const char *first_path)
@@ -70,6 +71,8 @@ static const char *troubled_plugin(const struct service *s, uint64_t *state)
     return NULL;
 }
 
+/* Adds the health of the policy and the plugins, and the location of their last error, to this
+ * node's status report. */
 void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
@@ -77,7 +80,8 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (failed ? POLICY_FAILED : 0);
-    /* The report has space for one location, and the policy's takes priority. */
+    /* The vitals have space for only one error location, so a policy error takes priority over a
+     * plugin error. */
     uint64_t flag = 0;
     const char *place =
         a->failed_version != 0 || failed ? a->errors.location : troubled_plugin(s, &flag);
@@ -171,6 +175,8 @@ static void log_if_profile_differs(struct active_policy *a, const struct policy_
 
 uint32_t active_policy_failed_version(const struct service *s) { return s->active->failed_version; }
 
+/* Returns true if the cluster has a policy, but it failed to load and this node has no earlier
+ * version. */
 bool active_policy_missing(const struct service *s)
 {
     return s->active->failed_version != 0 && policy_version(s->policy) == 0;

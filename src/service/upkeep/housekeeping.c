@@ -161,8 +161,8 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
     (void)add_effect(s, "drop-results", &f);
 }
 
-/* Deletes up to BATCH_EXPIRE_MAX ended orders that are past their retention time, with their legacy
- * notes. */
+/* Deletes up to BATCH_EXPIRE_MAX ended orders that are past their retention time. It also deletes
+ * the key-value record in which older versions stored an order's extra data. */
 static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
     for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
@@ -186,8 +186,9 @@ static bool migration_due(const struct store *store)
            store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
 }
 
-/* Migrates the next orders from before feature level 3 in one transaction. Each order records that
- * it has been migrated, so a new leader continues without any other state. */
+/* Converts the next orders that were stored before feature level 3 to the current format, in one
+ * transaction. Each order records that it has been migrated, so a new leader continues without any
+ * other state. */
 static void migrate_orders(struct housekeeping *h, struct store *store)
 {
     struct error e;
@@ -222,13 +223,15 @@ static bool on_expired(void *arg, const char *command, struct span effects)
     return s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
 }
 
-/* Expires the holds that are due and serves the waiting lists, in the open entry. */
+/* Expires the holds that are due and offers free seats to customers on waiting lists. The resulting
+ * transactions are added to the open log entry. */
 static void expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
     struct error e;
     if (active_policy_missing(s)) {
-        /* Try later: without the policy, waiting lists would be served with no rules. */
+        /* Try again later. Without the policy, seats would be offered to waiting customers without
+         * checking the venue's rules. */
         h->failed = true;
         return;
     }
@@ -261,7 +264,9 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
         h->ticking = false;
-        return; /* Without the policy, waiting lists would be served with no rules. */
+        /* Without the policy, seats would be offered to waiting customers without checking the
+         * venue's rules. */
+        return;
     }
     h->ticking = !policy_tick(s->policy, store, time_ms, index, !h->ticking, on_expired, s);
     if (policy_failed(s->policy, &e)) {

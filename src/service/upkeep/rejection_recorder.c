@@ -255,7 +255,8 @@ static void send_records(struct recorder *r, const struct record_request *w)
     buf_free(&b);
 }
 
-/* Responds to the requests that a finished read has served, and starts the next job. */
+/* Completes a background job. After a read, it sends the records to the nodes that requested them.
+ * It then starts the next job. */
 static void end_job(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -302,8 +303,8 @@ static void start_job(struct recorder *r)
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Queues a request for this node's records from the node at `address`. `number` identifies its
- * collection. */
+/* Queues a request from the node at `address` for the rejections that this node has recorded. The
+ * response repeats `number`, so that the requester can match it. */
 static void add_record_request(struct recorder *r, const char *address, uint64_t number)
 {
     struct record_request *w = mem_zalloc(sizeof *w);
@@ -348,6 +349,8 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
     add_record_request(r, "", r->number);
 }
 
+/* Handles a frame from another node that either requests this node's recorded rejections or carries
+ * that node's. */
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len)
 {

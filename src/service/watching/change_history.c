@@ -31,7 +31,9 @@ struct change_history {
     struct stored_change *buckets[BUCKETS]; /* The newest change in each bucket. */
     size_t bytes;
     uint64_t from, reached;
-    uint64_t drops; /* Number of changes dropped so far. A cursor from before a drop may dangle. */
+    /* Number of changes dropped so far. A cursor that was set before a drop may point to freed
+     * memory. */
+    uint64_t drops;
     bool known;
 };
 
@@ -80,7 +82,7 @@ static void drop_all(struct change_history *h)
     }
 }
 
-/* Starts the history's range just before `index`, unless it already has one. */
+/* Marks the history as covering the log entries from `index` on, unless it has already started. */
 static void begin_history(struct change_history *h, uint64_t index)
 {
     if (!h->known) {
@@ -211,7 +213,8 @@ static bool build_json(struct change_history *h, struct stored_change *k)
 static bool view_change(struct change_history *h, struct stored_change *k, struct change_view *out)
 {
     if (k->json == NULL && !build_json(h, k)) {
-        /* Empty the range but free nothing, because other readers may still use their changes. */
+        /* Mark the history as covering no entries, but free nothing, because other readers may
+         * still use their changes. */
         h->from = h->reached;
         return false;
     }

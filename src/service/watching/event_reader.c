@@ -115,8 +115,9 @@ static bool is_transient(int code)
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* Consumes the loaded state and returns what to deliver. UPDATE_NONE means that there is nothing to
- * deliver from it and the caller must decide again what the reader needs. */
+/* Turns the event's full state, which has finished loading, into the reader's next update, and
+ * returns the kind of that update. UPDATE_NONE means that the state is not to be delivered, and the
+ * caller must call next_need() again. */
 static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
@@ -188,8 +189,9 @@ static enum need next_need(struct event_reader *r)
     return NEED_NOTHING;
 }
 
-/* Requests the event's full state. Returns UPDATE_NONE if it is available immediately, UPDATE_LATER
- * if the reader must wait, or UPDATE_FAILED if the reader lacks access. */
+/* Requests the event's full state, from the leader if `newest` is true. Returns UPDATE_NONE if it
+ * is available immediately, UPDATE_LATER if the reader must wait, or UPDATE_FAILED if the reader
+ * lacks access. */
 static enum event_update_kind request_state(struct event_reader *r, bool newest,
                                             struct event_update *out)
 {

@@ -87,7 +87,7 @@ static void load_state(struct event_state *st)
 }
 
 /* Returns true if a cached or loading state can serve a reader that needs `event` at `index` or
- * later. `newest` requires a linearizable load in progress. */
+ * later. If `newest` is true, only a linearizable read that is still in progress qualifies. */
 static bool can_reuse(const struct event_state *st, struct span event, uint64_t index, bool newest)
 {
     uint64_t from, reached;

@@ -16,7 +16,8 @@
 #define ARGS_SHOWN      64 /* Arguments shown per request, which keeps the line readable. */
 #define ARG_BYTES_SHOWN 256
 
-/* Writes the first `keep` bytes of an argument, followed by `mark` of three characters. */
+/* Writes a JSON string with the first `keep` bytes of an argument, followed by `mark`, which must
+ * be three characters long. */
 static void put_beginning(struct buf *b, struct span argument, size_t keep, const char *mark)
 {
     char text[ARG_BYTES_SHOWN + 3];

@@ -250,6 +250,8 @@ bool feed_has_requests(const struct service *s)
     return s->watching->lists[LIST_REQUESTS] != NULL;
 }
 
+/* Resets the history and tells all active watchers that they have missed changes, after a snapshot
+ * has replaced the state. */
 void watch_notify_gap(struct service *s)
 {
     history_reset(s->watching->history);
