@@ -61,8 +61,7 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
-/* Returns true if one of the first `before` places of live order o is the same seat or area as
- * p. */
+/* Returns true if `o` is a live order that has p's seat or area among its first `before` places. */
 static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
@@ -148,8 +147,9 @@ static void report_details_changed(const struct change_feed *f, const struct ord
     }
 }
 
-/* Calls `cb` for each seat change of the oldest uncommitted group. `with_details` also reports
- * orders that changed without a seat change. */
+/* Calls `cb` for each seat change of the oldest in-flight group. If `with_details` is true, it also
+ * reports orders whose customer, metadata, price or ticket types changed while their seats did
+ * not. */
 static void report_group(struct store *s, bool with_details,
                          void (*cb)(void *arg, const struct change *c), void *arg)
 {

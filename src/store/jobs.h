@@ -26,11 +26,11 @@ enum job_state {
 /* What an EFFECT_JOB does, as its `code`. `id2` is the owner, `id3` the name and `id` the job's ID.
  * These numbers are stored, so they must never change. */
 enum job_action {
-    /* Adds a job with the data `text` and the deduplication key `request`. `number` is the most
-     * attempts, or 0 for the default. */
+    /* Adds a job with the data `text` and the deduplication key `request`. `number` is the maximum
+     * number of attempts, or 0 for the default. */
     JOB_ADD,
-    /* These two remove a job, or make a failing or dead job wait again. Without an ID, they apply
-     * to the first `number` jobs in the state `set`. */
+    /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. Without
+     * an ID, they apply to the first `number` jobs in the state `set`. */
     JOB_REMOVE,
     JOB_RETRY,
     /* Records the error `text`. The next attempt is at `until_ms`. If that is 0, the job is dead.

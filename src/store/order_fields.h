@@ -3,11 +3,13 @@
  * A field consists of rows with typed columns. The table in order_fields.c declares every field,
  * and validation, snapshots, JSON and the Lua accessors are derived from it. The encoding is:
  *
- *   fields  For each field, in ascending order of tags: a tag byte, a varint length and the value.
- *   value   One row, a sequence of rows, or runs of tickets, depending on the field's shape.
- *   run     A varint number of consecutive tickets, a varint length and their row, if they have
- * one. row     A byte whose bit i is set if column i is present, and then those columns. A number
- * is a signed varint, and a text is a varint length and bytes. Zero and empty columns are omitted.
+ * - Fields: for each field, in ascending order of tags, a tag byte, a varint length and the value.
+ * - Value: one row, a sequence of rows, or runs of tickets, depending on the field's shape.
+ * - Run: a varint number of consecutive tickets, a varint length and their row, if they have one.
+ * - Row: a byte whose bit i is set if column i is present, and then those columns.
+ *
+ * A number is a signed varint, and a text is a varint length and bytes. Zero and empty columns are
+ * omitted.
  *
  * A patch has the same encoding as the fields. It replaces the fields that it lists, and an empty
  * value deletes a field.
@@ -20,7 +22,7 @@
 #include "base/limits.h"
 #include "store/store.h"
 
-/* The most bytes in all fields of one order. An order must fit into one block of a snapshot. */
+/* The maximum total size of an order's fields. An order must fit into one block of a snapshot. */
 #define ORDER_FIELDS_BYTES_MAX (832 * 1024)
 #define ORDER_COLUMNS_MAX      7
 
@@ -143,8 +145,9 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 #define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
 /* Returns the key of an order's note, which points into `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
-/* Converts a note to fields, which are appended to `out`, and returns its booking time or 0. With
- * `patch`, the fields that the note lacks are listed as deleted. */
+/* Converts a note to encoded fields and appends them to `out`. Returns the booking time in the
+ * note, or 0. If `patch` is true, the output is a patch that also deletes the fields that the note
+ * lacks. */
 uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
 /* Appends the note for these fields and this booking time, which may be 0. Appends nothing if the
  * note would be empty. */

@@ -112,8 +112,8 @@ void store_free(struct store *s)
 uint64_t store_time_ms(const struct store *s) { return s->time_ms; }
 uint64_t store_index(const struct store *s) { return s->index; }
 
-/* The digest is updated too, so the store stays consistent in itself but differs from the other
- * replicas. */
+/* Blocks or unblocks one seat without a log entry, to test the detection of divergence. The digest
+ * is updated too, so the store stays internally consistent but differs from the other replicas. */
 void store_tamper(struct store *s)
 {
     for (uint32_t n = s->event_first; n != 0; n = s->events[n]->next) {

@@ -96,7 +96,8 @@ struct order {
     uint32_t spare;        /* Padding, always 0. */
     struct place places[]; /* An ended order keeps its places as a record. */
 };
-/* The order was created at feature level 3 or has been migrated, so it has no note. */
+/* The order was created at feature level 3 or has been migrated, so its optional fields are stored
+ * in the order itself and not in a JSON note (see order_fields.h). */
 #define ORDER_TYPED 1
 static inline bool order_typed(const struct order *o) { return (o->flags & ORDER_TYPED) != 0; }
 static inline struct span order_id(const struct order *o)
@@ -198,7 +199,8 @@ void store_order_changes(struct store *s, void (*cb)(void *arg, const struct cha
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);
 
-/* Shows the committed state until store_replay(). Calls do not nest. */
+/* Temporarily reverts all uncommitted changes, so that reads see the committed state until
+ * store_replay() reapplies them. Calls do not nest. */
 void store_rewind(struct store *s);
 void store_replay(struct store *s);
 

@@ -122,7 +122,8 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-/* Checks a customer's place counts at their home event against their orders. */
+/* Checks the held and booked counts that are stored in a customer, which are for their first event
+ * (`home`), against their orders. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -150,8 +151,8 @@ static bool count_in_pair(const struct store *s, struct customer_use *use, const
     return at != 0;
 }
 
-/* Recounts an order's places in `use`, by customer and by ticket type. Fails if the store has no
- * counter for one of them. */
+/* Adds an order's places to the recomputed counts in `use`, per event and customer and per event
+ * and ticket type. Returns ERR_CORRUPT if the store lacks one of these counters. */
 static int count_in_pairs(const struct store *s, struct customer_use *use, const struct order *o,
                           struct error *e)
 {
@@ -236,8 +237,9 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
     }
 }
 
-/* Checks an event's order list and `extra` array, and counts the standing places of those orders
- * into `use`. */
+/* Checks the event's linked list of orders and its `extra` array of orders that start at another
+ * event. It adds their standing places to `use`, and marks in `over` the areas that they may
+ * overbook. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {

@@ -123,8 +123,8 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees the version that is no longer needed: the old one if the record was committed, or the new
- * one if it was undone. */
+/* Frees the object version in an undo record that is no longer needed: the old one if the change
+ * was `committed`, or the new one if it was undone. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -161,8 +161,9 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     }
 }
 
-/* This also runs for all in-flight records when a snapshot begins. The store is rewound then, so an
- * event that such a record created does not exist. */
+/* Lets the snapshot in progress write the object that `u` is about to change. This also runs for
+ * all uncommitted records when a snapshot begins. The store is rewound then, so an event that such
+ * a record created does not exist. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {

@@ -166,8 +166,8 @@ static int fail_corrupt(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "chart: %s", what);
 }
 
-/* Returns rc, with the error code `from` replaced by `to`, and stores the result in e. A problem
- * that is bad input for the builder is corruption for the decoder. */
+/* Replaces the error code `rc` with `to` if it equals `from`, stores the resulting code in e and
+ * returns it. The decoder uses this to report the builder's bad-input errors as corruption. */
 static int replace_code(struct error *e, int rc, int from, int to)
 {
     int code = rc == from ? to : rc;
@@ -288,7 +288,8 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
-/* Returns true if the index contains exactly `name` under a number other than `self`. */
+/* Returns true if the index has an exact match for `name` that is not entry number `self`. Pass -1
+ * as `self` to accept any entry. */
 static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
                                struct span name, int64_t self)
 {
@@ -398,7 +399,8 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
     return 0;
 }
 
-/* Reads the per-seat arrays and the texts of the labels and aliases. */
+/* Reads the per-seat arrays and the texts of the labels and aliases. The CHART_HAS_* flags in `has`
+ * specify which optional arrays are present. */
 static int read_seats(struct chart *c, struct reader *r, unsigned has, struct error *e)
 {
     uint64_t labels_bytes = 0, aliases_bytes = 0;

@@ -104,7 +104,8 @@ static bool set_grow(struct name_set *s)
  * and returns false. */
 static bool set_add(struct name_set *s, struct span name, const char *what, struct error *e)
 {
-    /* Grow the index if this name would make it more than 4/5 full, the load of a decoded chart. */
+    /* Grow the index if this name would make it more than 4/5 full, which is also the load factor
+     * of a decoded chart's index. */
     if ((uint64_t)(s->present + 1) * 5 > (uint64_t)s->index.size * 4 && !set_grow(s)) {
         (void)fail_no_memory(e);
         return false;
@@ -370,7 +371,7 @@ static void encode_rows(struct chart_builder *b, struct buf *out)
     }
 }
 
-/* Appends the buffer `in` to `out`, and passes on its failure flag. */
+/* Appends the buffer `in` to `out`. If `in` is marked as failed, `out` is marked as failed too. */
 static void put_all(struct buf *out, const struct buf *in)
 {
     buf_put(out, in->data, in->len);

@@ -173,8 +173,9 @@ static struct span edit_text(char *out, struct span src, size_t at, size_t cut, 
     return span_make(out, src.len - cut + put_len);
 }
 
-/* Looks up every single-character edit of the label. That cost does not depend on the chart's size,
- * whereas computing the distance to every label of a stadium would block the event loop. */
+/* Finds a seat whose label is one edit away from `label`, by looking up every single-character
+ * edit. That cost does not depend on the chart's size, whereas computing the distance to every
+ * label of a stadium would block the event loop. */
 struct span chart_nearest(const struct chart *c, struct span label)
 {
     static const char alphabet[] = "0123456789abcdefghijklmnopqrstuvwxyz-_.";

@@ -97,16 +97,18 @@ struct effect {
     bool open;            /* Event put and set. */
     bool unjudged;        /* Take and reseat: the rules were skipped (rules=false). */
     bool overbook;        /* Take and reseat: an area's capacity may be exceeded. */
-    bool late;            /* Take: confirms the expired order `id` late. */
-    /* Level 3. Take: the order gets ORDER_TYPED. Event remove: its orders keep their places' names.
-     */
+    bool late;            /* Take: books or holds the seats of the expired order `id` again. */
+    /* Requires feature level 3. For a take, the new order gets the flag ORDER_TYPED. For an event
+     * removal, the names of the event's seats are saved in its orders. */
     bool typed;
     /* Ledger (ledger.h): `code` is an enum ledger_kind, `price` the amount, `text` the reference,
      * `number` the payment to refund or transfer, `id2` the order that receives a transfer, and
      * `time_ms` an earlier date. The store derives the sale lines from the order. */
-    bool elsewhere;     /* A sale or payment: the new value of account.elsewhere. */
-    int64_t kept;       /* A sale or payment: the amount to add to account.kept. */
-    struct span method; /* Empty for LEDGER_ELSEWHERE. */
+    /* A sale or payment: true if the client handles the order's money outside Usher. */
+    bool elsewhere;
+    /* A sale or payment: non-refundable charges to add to the order's account.kept. */
+    int64_t kept;
+    struct span method; /* The payment method. Empty means LEDGER_ELSEWHERE. */
 };
 
 struct store;

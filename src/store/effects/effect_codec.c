@@ -118,8 +118,8 @@ enum { TYPES_NONE, TYPES_TEXT, TYPES_NUMBER };
 
 /* ---- Encoding ---- */
 
-/* Returns the value of a member, or the length of a string or list. It is 0 if the member is
- * absent. */
+/* Returns the value of the effect field that `m` describes, or its length if it is a string or a
+ * list. Returns 0 if the field is not set. */
 static uint64_t member_value(const struct effect *f, struct member_layout m)
 {
     const void *at = (const char *)f + m.offset;

@@ -129,7 +129,8 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
-/* Stores the names of the event's places in all of its orders, which have ended. */
+/* Copies the event's ID and seat names into each of its orders, so that the orders can still show
+ * them after the event is removed. All of these orders have ended. */
 static int save_names_in_orders(struct store *s, const struct event_object *ev, struct error *e)
 {
     int rc = 0;
@@ -188,8 +189,8 @@ static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
     return n >= 0 && span_eq(chart_label(to, (uint32_t)n), label) ? n : -1;
 }
 
-/* Copies the state of every held, booked or blocked seat into the new body. Returns ERR_CONFLICT if
- * the new chart lacks one of them. */
+/* Copies the state of every held, booked or blocked seat into `to`, the event's state for the new
+ * chart. Returns ERR_CONFLICT if the new chart lacks one of these seats. */
 static int copy_seats_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
@@ -213,8 +214,8 @@ static int copy_seats_to_chart(const struct event_object *ev, const struct chart
     return 0;
 }
 
-/* Copies the area counts into the new body. Returns ERR_CONFLICT if an area in use is missing or
- * has become too small. */
+/* Copies the held and booked counts of each standing area into `to`, the event's state for the new
+ * chart. Returns ERR_CONFLICT if an area in use is missing there or has become too small. */
 static int copy_areas_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
@@ -242,8 +243,8 @@ static int copy_areas_to_chart(const struct event_object *ev, const struct chart
     return 0;
 }
 
-/* Replaces the order in `slot` with a version whose places at `event` have the new chart's
- * numbers. */
+/* Replaces the order in `slot` with a version in which its places at `event` are numbered according
+ * to the new chart. */
 static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
                           const struct chart_move *move, struct error *e)
 {
@@ -300,8 +301,9 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
     return rc;
 }
 
-/* Installs `to` as the event's body, taking ownership of it. If it has a different chart, the seats
- * and orders are moved to that chart, using the mapping `seats` (or by label if it is NULL). */
+/* Replaces the event's settings and seat state (its body) with `to`, and takes ownership of `to`.
+ * If `to` has a different chart, the seats and orders are moved to that chart, using the mapping
+ * `seats`, or by label if `seats` is NULL. */
 static int change_body(struct store *s, struct event_object *ev, struct body *to,
                        const uint32_t *seats, struct error *e)
 {

@@ -39,7 +39,8 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
 }
 
 /* Divides the first order's places into those that it keeps, which are listed in p, and those that
- * go to the second order. A kept place must be listed as often as the order has it. */
+ * go to the second order. Returns ERR_BADARG if p lists a kept place a different number of times
+ * than the order does, or if a standing area would be exchanged. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -62,8 +63,9 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places, of which the first `own` are its original
- * ones. Returns ERR_CONFLICT if it does not have that seat. */
+/* Removes the seat `want` from the second order's places in x->second. Only the first `own` entries
+ * are searched, because they are the places that the order had before the exchange. Returns
+ * ERR_CONFLICT if the seat is not among them. */
 static int take_from_second(struct exchange *x, const struct order *second, uint32_t own,
                             const struct place *want, struct error *e)
 {

@@ -41,7 +41,8 @@ struct order *draft_patch(struct store *s, struct order *draft, struct span patc
     return to;
 }
 
-/* Applies a patch that was built in a buffer, and frees the buffer. */
+/* Applies `patch` to the fields of `draft`, an order version that is not installed yet, and frees
+ * the patch buffer. Returns the version to use instead of `draft`, or NULL if out of memory. */
 static struct order *apply_built_patch(struct store *s, struct order *draft, struct buf *patch)
 {
     if (patch->failed) {
@@ -66,12 +67,12 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
     return apply_built_patch(s, draft, &patch);
 }
 
-/* ---- Keeping rows with their tickets ---- */
+/* ---- Updating per-ticket data when an order's places change ---- */
 
 #define NO_TICKET UINT16_MAX
 
-/* The tickets of an order version. Each has its place and the ticket that it corresponds to in the
- * other version. */
+/* The tickets of an order version. For each ticket, it has the place and the index of the matching
+ * ticket in another version of the order, or NO_TICKET. */
 struct ticket_list {
     uint32_t count;
     const struct place *place[ORDER_SEATS_MAX];
@@ -106,8 +107,8 @@ static bool are_alike(const struct place *a, const struct place *b, enum likenes
     }
 }
 
-/* Pairs each unpaired new ticket with the first unpaired old ticket that is alike. With `backward`,
- * both lists are traversed from the end. */
+/* Pairs each unpaired new ticket with the first unpaired old ticket whose place matches according
+ * to `likeness`. If `backward` is true, both lists are traversed from the end. */
 static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum likeness likeness,
                          bool backward)
 {
@@ -141,7 +142,9 @@ static bool has_ticket_rows(const struct order *o)
     return found;
 }
 
-/* Gives each of the draft's `count` tickets the rows of ticket origin[i] of the version `from`. */
+/* Copies per-ticket data from the order version `from` to `draft`, which has `count` tickets.
+ * Ticket i gets the data of ticket origin[i], or none if that is NO_TICKET. Returns the version to
+ * use instead of `draft`, or NULL if out of memory. */
 static struct order *copy_ticket_rows(struct store *s, struct order *draft,
                                       const struct order *from, const uint16_t *origin,
                                       uint32_t count)
@@ -198,7 +201,8 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
 
 /* ---- Removed events ---- */
 
-/* Appends the row that names a place at the event. */
+/* Appends an ORDER_REMOVED_PLACES row with the event's ID and currency, and the name and category
+ * of its seat or area `number`. */
 static void put_place_names(struct buf *out, const struct event *ev, uint32_t number)
 {
     struct order_row row = { .text = {

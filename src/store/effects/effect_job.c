@@ -30,8 +30,9 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
     q->bytes += (uint64_t)sign * (job->data.len + job->key.len);
 }
 
-/* Sets an owner's entry to `value`. Most changes alter only two nearby bytes of the counts. Those
- * are made in place, which saves every job an allocation and a search of the tree. */
+/* Stores `value`, the encoded job counts of an owner's queues, under `key`. `old` is the key's
+ * current node, or NULL. Most changes alter only two nearby bytes, so they are made in place, which
+ * saves an allocation and a tree search per job. */
 static int set_counts(struct store *s, struct kv_node *old, struct span key, struct span value,
                       struct error *e)
 {
@@ -60,8 +61,9 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
     return 0;
 }
 
-/* Adds the counts in `change` to its queue in the owner's entry, and drops a queue that is empty.
- * `old` is the node of that entry's key, or NULL. */
+/* Adds the job counts in `change` to the stored counts of that queue, and removes the queue if it
+ * has no jobs left. `key` holds the counts of all queues of the same owner, and `old` is its
+ * current node, or NULL. */
 static int change_counts(struct store *s, struct span key, struct kv_node *old,
                          const struct job_queue *change, struct error *e)
 {
@@ -90,7 +92,8 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
     return set_counts(s, old, key, buf_span(&value), e);
 }
 
-/* Writes a job's entries, and adds it to `change`. */
+/* Stores a job in the key-value data, with its retry schedule and deduplication key if it has them,
+ * and adds it to the counts in `change`. */
 static int link_job(struct store *s, const struct job *job, struct job_queue *change,
                     struct error *e)
 {
@@ -113,7 +116,8 @@ static int link_job(struct store *s, const struct job *job, struct job_queue *ch
     return rc;
 }
 
-/* Deletes a job's entries, and subtracts it from `change`. */
+/* Deletes a job from the key-value data, with its retry schedule and deduplication key, and
+ * subtracts it from the counts in `change`. */
 static int unlink_job(struct store *s, const struct job *job, struct job_queue *change,
                       struct error *e)
 {
@@ -146,7 +150,8 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX || !text_is_utf8(job.key)) {
         return error_set(e, ERR_BADARG, "the job's ID or key is invalid");
     }
-    /* An ID names the entry that adds it, so only a job of this entry can have the same ID. */
+    /* A job ID contains the index of the log entry that adds the job, so it can collide only with
+     * another job from the same log entry. */
     if (job_id_index(job.id) != s->index ||
         (job.key.len > 0 && jobs_key_holder(s, change, job.key).len > 0)) {
         return error_set(e, ERR_CONFLICT, "the job's ID or key is already in use");
@@ -154,7 +159,8 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     return link_job(s, &job, change, e);
 }
 
-/* Returns the job as it is after a failed attempt. A dead job gives up its deduplication key. */
+/* Returns a copy of the job that records a failed attempt. If the effect schedules no further
+ * attempt, the job becomes dead and loses its deduplication key. */
 static struct job after_failure(const struct store *s, const struct effect *f, struct job job)
 {
     bool dead = f->until_ms == 0;
@@ -166,7 +172,8 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
     return job;
 }
 
-/* Returns the job as it is after a manual retry. A dead job starts again with all its attempts. */
+/* Returns a copy of the job that is waiting again after a manual retry. If the job was dead, its
+ * failure count is reset. */
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;
@@ -244,7 +251,8 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
         !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
-    /* Look this up first, while it is still the newest key from the previous job's effect. */
+    /* Look up the owner's counts first. The previous job effect probably set this key last, so
+     * kv_find() still has it cached. */
     struct job_key k;
     struct span owner_key = job_owner_key(&k, change.owner);
     struct kv_node *counts = kv_find(s, owner_key);

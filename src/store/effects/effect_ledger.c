@@ -17,7 +17,8 @@ static size_t totals_count(const struct ledger *l)
     return l->totals.len / sizeof(struct ledger_line);
 }
 
-/* Adds a line to the total with the same event, category and ticket type. */
+/* Adds a sale line's count and amount to the scratch total for its event, category and ticket type,
+ * and creates that total if necessary. */
 static void add_to_totals(struct ledger *l, const struct ledger_line *line)
 {
     for (size_t i = totals_count(l); i-- > 0;) {
@@ -51,9 +52,10 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
-/* Sets entry->sold and entry->lines to the part of the order's sale that is not yet recorded.
- * Returns false if there are more lines than one entry may have. `o` is NULL for a dropped order.
- */
+/* Sets entry->sold and entry->lines to the difference between the order's current tickets and the
+ * sales in its earlier ledger entries. `o` is NULL if the order has been dropped. Returns false if
+ * the lines do not fit into one entry, in which case the caller must write another entry for the
+ * rest. */
 static bool derive_sale(struct store *s, const struct order *o, struct ledger_entry *entry)
 {
     struct ledger *l = &s->ledger;
@@ -93,7 +95,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 
 /* ---- Writing entries ---- */
 
-/* Sets the entry's event and currency from a live order, if that has them. */
+/* Sets a ledger entry's event to the order's first event, and its currency to that of the first of
+ * the order's events that has one. Removed events are skipped. */
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
@@ -109,8 +112,9 @@ static void set_event_and_currency(const struct store *s, const struct order *o,
     }
 }
 
-/* Fills in a new entry of order `id` from the effect and the order, and sets *slot to the order's
- * slot, or to 0 if it has been dropped. */
+/* Initializes the next ledger entry of order `id` from the effect, the order and its previous
+ * entry, but does not store it. Sets *slot to the order's slot, or to 0 if the order has been
+ * dropped. */
 static int begin_entry(struct store *s, const struct effect *f, struct span id,
                        struct ledger_entry *entry, uint32_t *slot, struct error *e)
 {
@@ -166,8 +170,8 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
     return 0;
 }
 
-/* Fills in a ledger entry's kind, amount, method and reference from the effect, and the payment
- * that it belongs to. */
+/* Sets a ledger entry's kind, and copies the amount, method and reference from the effect. It also
+ * sets entry->payment to the related payment, which for a payment is the entry itself. */
 static void set_money(const struct effect *f, enum ledger_kind kind, struct ledger_entry *entry)
 {
     entry->kind = kind;
@@ -177,7 +181,8 @@ static void set_money(const struct effect *f, enum ledger_kind kind, struct ledg
     entry->reference = f->text;
 }
 
-/* Records the order's unrecorded sale, if it has one, together with the effect's payment. */
+/* Appends the ledger entries for any change in the order's tickets since its previous entry, and
+ * for the effect's payment, if it has one. */
 static int record_sale(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = 0;
@@ -208,7 +213,8 @@ static int record_sale(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Records a refund, or one side of a transfer, for the order `id`. */
+/* Records a refund, or one side of a transfer, for the order `id`. `other` is the ID of the other
+ * order in a transfer, and is empty for a refund. */
 static int record_movement(struct store *s, const struct effect *f, enum ledger_kind kind,
                            struct span id, struct span other, struct error *e)
 {

@@ -16,7 +16,8 @@ int fail_no_order(struct span id, struct error *e)
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
-/* Sets an event's `index` to the current log index, and also its `sold` flag if `sold` is true. */
+/* Sets an event's `index` to the current log index. If `sold` is true, it also records that the
+ * event has had an order, after which its currency cannot change. */
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;
@@ -153,7 +154,8 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
     return 0;
 }
 
-/* An order has a single total, so all of its events must use the same currency. */
+/* Checks that the events of the places exist and, if `must_be_open` is true, are open for sale.
+ * They must also use the same currency, because an order has a single total. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {

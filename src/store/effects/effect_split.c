@@ -88,8 +88,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
     return 0;
 }
 
-/* Replaces order o with a version that has the kept places, and creates order f->id2 with the taken
- * ones. */
+/* Splits order o. It keeps the places in p->kept, and a new order with the ID f->id2 gets those in
+ * p->taken. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {

@@ -74,15 +74,16 @@ static inline void set_changed_now(const struct store *s, struct order *o)
 /* Applies an EFFECT_RESEAT that exchanges seats with a second order (effect_exchange.c). */
 int do_exchange(struct store *s, const struct effect *f, struct error *e);
 
-/* These update the fields of a draft, an order version that is not installed yet (effect_fields.c).
- * Each returns the draft, or frees it and returns another. NULL, for out of memory, is passed on.
- */
+/* These functions update the optional fields of a draft, which is an order version that is not
+ * installed yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
+ * They return NULL if out of memory or if the draft is NULL. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
 /* Deletes the fields that have this enum order_field_flag. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
-/* Keeps the per-ticket rows of the version `from` with their tickets. A ticket in a new place gets
- * the rows of one whose place was given up. If the draft has only some of several identical
- * tickets, it has the first ones, or the last ones if `keeps_last` is true. */
+/* Copies the per-ticket data of the order version `from` to the matching tickets of the draft. A
+ * ticket in a new seat gets the data of a ticket whose seat was released. If the draft has only
+ * some of several identical tickets, it gets the data of the first ones, or of the last ones if
+ * `keeps_last` is true. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
 /* Deletes the per-ticket rows of each place i of the version `from` for which dropped[i] is true.

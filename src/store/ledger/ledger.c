@@ -104,14 +104,16 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     }
     struct ledger_page *page = page_of(s, entry->serial);
     uint32_t position = position_in_page(entry->serial), start = start_of(page, position);
-    /* The entry's spans may point into the page, so use them before it moves. */
+    /* Hash the order ID first, because it may point into the page's data, which grow_page()
+     * moves. */
     page->tag[position] = tag_of(entry->order);
     if (start + bytes.len > page->cap && !grow_page(s, page, position, bytes.len)) {
         return false;
     }
     memcpy(page->data + start, bytes.data, bytes.len);
     page->end[position] = start + (uint32_t)bytes.len;
-    /* Unused memory is never in the cache, so load it before the next entries are written. */
+    /* Newly allocated memory is not in the CPU cache, so prefetch the space for the next
+     * entries. */
     __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 128), 1);
     __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 192), 1);
     s->ledger.staged = entry->serial;

@@ -41,25 +41,27 @@ enum ledger_kind {
 
 /* The running totals of one order. None is negative. */
 struct ledger_account {
-    int64_t paid;     /* Payments and transfers, less the refunds that are owed or made. */
+    int64_t paid; /* Payments and net transfers, minus the refunds that are owed or already paid. */
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
     int64_t kept;     /* Non-refundable charges of cancelled tickets, which are part of `paid`. */
-    bool elsewhere;   /* The client handles the money itself, also when the price changes. */
+    /* The client handles payments outside Usher, including those for later price changes. */
+    bool elsewhere;
 };
 
 /* A decoded entry. Its spans are valid until the next write to the store. */
 struct ledger_entry {
     uint32_t serial;
     uint32_t previous; /* The order's previous entry, or 0. */
-    /* The payment that a refund returns or a transfer moves. For a payment, its own serial. */
+    /* The serial of the payment that this entry refunds or transfers. For a payment, it is the
+     * entry's own serial. */
     uint32_t payment;
     enum ledger_kind kind;
     /* When the sale or payment happened. For an imported booking, or one from before feature level
-     * 3, it is the booking time, so entries are only mostly sorted by it. */
+     * 3, it is the original booking time, so entries are not strictly sorted by this field. */
     uint64_t time_ms;
     uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
-    uint64_t order_serial; /* Tells apart orders that had the same ID at different times. */
+    uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
     int64_t amount;        /* Positive, except that it is 0 for LEDGER_SALE. */
     /* The change in what the order has earned, which is negative for a cancellation. It is the sum
      * of the lines plus the change in charges, discounts and adjustments. */
@@ -113,11 +115,12 @@ uint32_t ledger_newest(const struct store *s, struct span order);
 struct payment_share {
     int64_t paid, owed;
 };
-/* Returns the share of a payment in the order whose newest entry is `newest`. */
+/* Returns how much of the payment with serial `payment` an order still has, and how much of it is
+ * owed as a refund. `newest` is the serial of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment);
 
-/* Returns an order's totals. A booked order without entries is from before feature level 3, and
- * counts as paid elsewhere. */
+/* Returns an order's payment totals. A booked order without ledger entries predates feature level
+ * 3, and counts as fully paid outside Usher. */
 struct ledger_account order_account(const struct store *s, const struct order *o);
 /* Like order_account(), but ignores the entries after serial `last`. */
 struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last);

@@ -32,8 +32,10 @@ struct span ledger_bytes(const struct store *s, uint32_t serial);
 /* Stores `bytes`, the encoding of `entry`, after the newest entry. It is not part of the ledger
  * until ledger_link() adds it. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
-/* Adds the staged entry, or removes the newest one, which then counts as staged. `slot` is the slot
- * of the entry's order, or 0 if it has none. This never allocates, so undo can use it. */
+/* Adds the staged entry to the ledger if `present` is true. Otherwise it removes the newest entry,
+ * which then counts as staged. `slot` is the slot of the entry's order, or 0 if it has none.
+ * `previous` is the order's previous entry, and `owing` is true if a refund is owed after this
+ * entry. This never allocates, so undo can use it. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
 /* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct span bytes, struct error *e);

@@ -79,8 +79,8 @@ struct chart_cell *chart_cell_find(const struct store *s, struct span id)
     return (struct chart_cell *)(void *)tree_find(s->charts, id);
 }
 
-/* Creates a chart cell with one reference. The cell owns `chart` on success. Returns NULL if out of
- * memory. */
+/* Creates the reference-counted record for a chart, with one reference, but does not add it to the
+ * store. On success, the record owns `chart`. Returns NULL if out of memory. */
 struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart *chart)
 {
     struct chart_cell *c = slab_alloc(&s->slab, sizeof *c + id.len);
@@ -187,7 +187,8 @@ void body_free(struct store *s, struct body *b, const struct body *keep)
     slab_free(&s->slab, b, body_bytes(b));
 }
 
-/* Copies the fields of an event's current body into its public struct. */
+/* Copies an event's current settings and chart from ev->body to ev->pub, which other modules
+ * read. */
 static void publish_body(struct event_object *ev)
 {
     const struct body *b = ev->body;
@@ -217,7 +218,8 @@ uint64_t event_touch_hash(const struct event_object *ev)
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
-/* Makes `to` the event's current body, and updates the counts and the digest. */
+/* Replaces the event's settings and seat state (its body) with `to`, and updates the seat counts
+ * and the digest. The old body is not freed. */
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;
@@ -247,8 +249,8 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 
 /* ---- Events ---- */
 
-/* Allocates an event without a body, and makes space for its number in the event array. Returns
- * NULL if out of memory. */
+/* Allocates an event and makes space for its number in the event array. The caller must set
+ * ev->body and add the event with event_link(). Returns NULL if out of memory. */
 struct event_object *event_make(struct store *s, uint32_t number, struct span id)
 {
     struct event_object *ev;

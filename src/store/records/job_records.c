@@ -51,7 +51,7 @@ static uint64_t read_digits(const char *text, size_t count)
 
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
-    /* The index has 48 bits, so its ten digits have room for the sequence's two highest bits. */
+    /* The log index has 48 bits, so its ten digits also hold the two highest bits of `sequence`. */
     put_digits(out, TIME_DIGITS, due_ms);
     put_digits(out + TIME_DIGITS, 10, index << 2 | sequence >> 30);
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
@@ -113,7 +113,8 @@ static inline struct span begin_key(struct job_key *k, const char *prefix, struc
     return (struct span){ k->text, k->len };
 }
 
-/* Starts a key with the prefix that all keys in one range of a queue share. */
+/* Sets `k` to the prefix of one group of a queue's keys, and returns it. `range` selects the group:
+ * a job state, RANGE_SCHEDULE or RANGE_DEDUPLICATION. */
 static struct span begin_range(struct job_key *k, struct span owner, struct span name, int range)
 {
     (void)begin_key(k, JOB_PREFIX, owner, name);
@@ -211,7 +212,8 @@ bool job_queue_read(struct reader *r, struct job_queue *q)
 
 /* ---- Reading ---- */
 
-/* Reads the first entry that starts with `prefix` and sorts after `after`. */
+/* Reads the first key-value entry that sorts after `after`. Returns false if there is none or its
+ * key does not start with `prefix`. */
 static bool entry_after(const struct store *s, struct span prefix, struct span after,
                         struct kv *out)
 {
@@ -224,7 +226,8 @@ static bool entry_after(const struct store *s, struct span prefix, struct span a
     return true;
 }
 
-/* Calls cb for each queue in an owner's value. Returns false if cb does. */
+/* Calls cb for each job queue that is encoded in `value`, the stored counts of one owner. Stops and
+ * returns false if cb returns false. */
 static bool each_queue_of(struct span owner, struct span value,
                           bool (*cb)(void *arg, const struct job_queue *q), void *arg)
 {
@@ -348,7 +351,8 @@ uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q)
 
 /* ---- JSON ---- */
 
-/* Opens an object with its member "queue". Valid names need no escaping. */
+/* Starts a JSON object whose first member is "queue":"OWNER/NAME". The caller closes it. Valid
+ * names need no escaping. */
 static void begin_object(struct buf *out, struct span owner, struct span name)
 {
     json_put_comma(out);
@@ -384,7 +388,8 @@ struct queue_listing {
     struct buf *out;
 };
 
-/* Returns the one word that best tells an operator how the queue is doing. */
+/* Returns a queue's status for operators: "paused", "late", "failing" or "ok". `due_ms` is when its
+ * earliest job is due, or 0 if it has only dead jobs. */
 static const char *queue_state(const struct queue_listing *l, const struct job_queue *q,
                                uint64_t due_ms)
 {
@@ -397,8 +402,8 @@ static const char *queue_state(const struct queue_listing *l, const struct job_q
     return q->counts[JOB_FAILING] + q->counts[JOB_DEAD] > 0 ? "failing" : "ok";
 }
 
-/* Appends a job queue's state, counts and an error of a failed job as a JSON object. Returns true
- * to continue the listing. */
+/* Appends a JSON object with a job queue's status and counts and, if a job has failed, one such
+ * job's error. Returns true to continue the listing. */
 static bool put_queue_json(void *arg, const struct job_queue *q)
 {
     const struct queue_listing *l = arg;

@@ -31,7 +31,8 @@ struct customer {
     uint64_t hash;
     uint32_t number, refs; /* `refs` counts order versions, including those in undo records. */
     uint32_t first, last;  /* List of the customer's orders, sorted by serial. */
-    /* The first event at which the customer had places, or 0. It never changes once set. */
+    /* The first event at which the customer had places, or 0. Its counts are stored here instead of
+     * in a `struct pair`. It never changes once set. */
     uint32_t home;
     struct customer_use home_use; /* Places in live orders at the `home` event. */
     uint8_t len;

@@ -142,8 +142,8 @@ struct result_entry *result_push(struct store *s);
 void results_link(struct store *s, bool present);   /* Adds or removes the newest result. */
 void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */
 void results_restore(struct store *s, uint64_t count);
-/* Frees memory pages that no longer hold any record. Call it after a deletion has committed or a
- * snapshot has ended. */
+/* Frees the pages of dropped results that are no longer needed. Call it after a drop has committed
+ * or a snapshot has ended. */
 void results_free_dropped(struct store *s);
 uint64_t result_time(const struct result_entry *r);
 uint64_t result_index(const struct result_entry *r);

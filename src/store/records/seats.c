@@ -50,8 +50,9 @@ int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word,
                      SPAN_ARG(ev->pub.id), seat_status_name(word_status(word)));
 }
 
-/* Checks that the seat in p is free or belongs to the order in `slot`, and marks it. Its previous
- * word is saved in s->scratch[i]. */
+/* Checks that the seat in p is free or belongs to the order in `slot`. It then temporarily sets the
+ * seat's state to WORD_MARK, so that a duplicate is detected, and saves the previous state in
+ * s->scratch[i] for the caller to restore. */
 static int check_seat(struct store *s, struct event_object *ev, const struct place *p, uint32_t i,
                       uint32_t slot, struct error *e)
 {
@@ -119,8 +120,8 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     return 0;
 }
 
-/* Temporarily subtracts an order's own standing places from the area counts (`out`), or adds them
- * back. */
+/* If `out` is true, subtracts the standing places of the order in `slot` from the area counts, so
+ * that they count as free during a check. If it is false, adds them back. */
 static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
@@ -179,8 +180,8 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     return rc;
 }
 
-/* Adds (`take`) or removes a live order's places in the seat words and in the counts by area,
- * customer and ticket type. */
+/* Occupies a live order's places if `take` is true, and otherwise frees them. This updates the seat
+ * states and the counts by area, customer and ticket type. */
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;

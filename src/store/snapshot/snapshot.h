@@ -48,7 +48,8 @@ enum item_kind {
     ITEM_KINDS
 };
 
-/* Returns how many kinds the END block counts. Without a ledger, it is what version 0.2.0 reads. */
+/* Returns the number of per-kind object counts in the END block. The ledger's count is omitted if
+ * it is 0, so that version 0.2.0 can read the snapshot. */
 static inline int item_kinds_counted(const uint64_t counts[ITEM_KINDS])
 {
     return counts[ITEM_LEDGER] > 0 ? ITEM_KINDS : ITEM_LEDGER;

@@ -104,7 +104,8 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 
 /* ---- Orders ---- */
 
-/* This bit of an order's status byte announces the members that were added with feature level 3. */
+/* This bit of an order's status byte is set if the encoding includes the members that were added
+ * with feature level 3. */
 #define ORDER_ITEM_EXTENDED 64
 
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)

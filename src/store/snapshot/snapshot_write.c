@@ -226,8 +226,8 @@ static bool reference_shared_objects(struct snapshot *n)
     return true;
 }
 
-/* Writes the objects that in-flight groups have touched. The store must be rewound, because their
- * committed versions are not visible afterward. */
+/* Writes the committed version of each object that an uncommitted group has changed. The store must
+ * be rewound, because those versions are visible only then. */
 static void write_in_flight_objects(struct store *s)
 {
     for (unsigned i = 0; i < s->groups_len; i++) {
@@ -248,8 +248,9 @@ static void write_records(struct snapshot *n)
     }
 }
 
-/* Records the store's current state as the snapshot's, and writes the header and the objects that
- * cannot wait. The store must be rewound. Returns false if out of memory. */
+/* Starts a snapshot of the store's current state. It writes the header, the cluster records and the
+ * objects that uncommitted groups have changed. The store must be rewound. Returns false if out of
+ * memory. */
 static bool start_snapshot(struct snapshot *n)
 {
     struct store *s = n->store;

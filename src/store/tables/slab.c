@@ -81,7 +81,8 @@ void *slab_alloc(struct slab *m, size_t bytes)
     p = m->bump[class];
     m->bump[class] += size;
     m->bump_left[class] -= (uint32_t)size;
-    /* Unused memory is never in the cache, so load the next block before it is written. */
+    /* Newly allocated memory is not in the CPU cache, so prefetch the block that the next call
+     * returns. */
     for (size_t at = 0; at < size; at += CACHE_LINE_BYTES) {
         __builtin_prefetch((const void *)((uintptr_t)p + 2 * size - 1 - at), 1);
     }

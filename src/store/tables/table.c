@@ -20,7 +20,9 @@
 #define BUCKET_SLOTS 15
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
-#define BUCKETS_MAX  (1u << 27) /* The hash bits above these select the mark bit. */
+/* This limit keeps the top four hash bits, which select a bit in `marks`, out of the bucket
+ * number. */
+#define BUCKETS_MAX  (1u << 27)
 
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first. */
 struct table_bucket {

@@ -63,8 +63,8 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
 
 static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size : 0; }
 
-/* Corrects the sizes along the right or the left edge of a tree, which a split has changed. Returns
- * the tree's size. */
+/* Recomputes the subtree sizes along a tree's rightmost path if `right` is true, or else along its
+ * leftmost path, after a split has changed them. Returns the tree's size. */
 static uint32_t recount_edge(struct tree_node *t, bool right)
 {
     uint32_t total = 0;

@@ -124,7 +124,8 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Returns the held and booked counts that are stored for an (event, customer) pair, or zeros. */
+/* Returns the number of places that a customer has held and booked at an event, from the table of
+ * (event, customer) pairs. Both are 0 if there is no such pair. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);

@@ -10,8 +10,8 @@
 
 #define PERSONAL (ERASED_BY_FORGET | ERASED_BY_GIVE)
 
-/* This table defines a storage format. A new field or a new last column needs a new feature level,
- * and nothing else may change. */
+/* This table defines a storage format. The only allowed changes are adding a field and appending a
+ * column, and both need a new feature level. */
 /* clang-format off */
 static const struct order_field_def definitions[ORDER_FIELDS_END] = {
     [ORDER_CHARGES] = { "charges", SHAPE_LIST, 0, {
@@ -226,7 +226,8 @@ static bool are_rows(const struct order_field_def *def, struct span bytes, bool 
     return !r.failed && r.p == r.end;
 }
 
-/* Returns whether the bytes are runs that cover at most ORDER_SEATS_MAX tickets. */
+/* Returns true if the bytes are a valid per-ticket value: a sequence of (ticket count, row) pairs
+ * that covers at most ORDER_SEATS_MAX tickets. */
 static bool are_runs(const struct order_field_def *def, struct span bytes)
 {
     struct reader r = reader_of(bytes);
@@ -241,7 +242,7 @@ static bool are_runs(const struct order_field_def *def, struct span bytes)
     return true;
 }
 
-/* Returns whether a nonempty value has the shape of its field. */
+/* Returns true if a nonempty value is correctly encoded for the field `def`. */
 static bool is_value(const struct order_field_def *def, struct span value)
 {
     return def->shape == SHAPE_TICKETS ? are_runs(def, value)

@@ -39,8 +39,8 @@ static uint32_t *previous_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_prev : &r->customer_prev;
 }
 
-/* Returns the list of orders of the event of the order's first place. Its ends are NULL if there is
- * no such event. */
+/* Returns the order list that `o` belongs in, which is that of the event of its first place. The
+ * list's `first` and `last` pointers are NULL if there is no such event. */
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
@@ -111,7 +111,8 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 
 /* ---- Orders with places at several events ---- */
 
-/* Returns true if place i is the order's first place at an event other than that of place 0. */
+/* Returns true if place i belongs to a different event than place 0, and no earlier place belongs
+ * to that event. `i` must be at least 1. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
@@ -140,7 +141,8 @@ uint32_t extra_position(const struct store *s, const struct event_object *ev, ui
     return low;
 }
 
-/* Adds an order to, or removes it from, the `extra` arrays of all its events except the first. */
+/* Adds an order to (`add`) or removes it from the `extra` array of each of its events except the
+ * first. That array lists the orders whose first place is at another event. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {

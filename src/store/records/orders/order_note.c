@@ -116,7 +116,8 @@ static bool read_charge(struct json_scan *scan, struct parsed_row *p)
     return ok && json_next(scan) == JSON_LIST_END;
 }
 
-/* Reads one element of a note's member, whose first token is `first`, into a row. */
+/* Reads one charge, refund, code or check-in from an order's legacy JSON note into p->row. `first`
+ * is its first token. Returns false if it is malformed. */
 static bool read_element(struct json_scan *scan, enum json_token first, struct parsed_row *p)
 {
     p->row = (struct order_row){ 0 };
@@ -134,8 +135,8 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
 }
 
-/* Appends the rows for one member of a note. Appends nothing and returns false if the member is
- * malformed. */
+/* Converts one member of an order's legacy JSON note to rows of the field `tag`, and appends them
+ * to `out`. Appends nothing and returns false if the member is malformed. */
 static bool convert_member(struct span json, enum order_field tag, struct buf *out)
 {
     struct parsed_row p = { .tag = tag };
@@ -162,7 +163,8 @@ struct parsed_note {
     uint64_t booked_ms;
 };
 
-/* Converts the member whose key the scanner has just returned. */
+/* Reads the value of the JSON member whose key the scanner has just returned, and stores it in
+ * `note`. An unknown or malformed member is kept as JSON in note->rest. */
 static void read_member(struct json_scan *scan, struct parsed_note *note)
 {
     unsigned tag = ORDER_CHARGES;
@@ -220,7 +222,7 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 
 /* ---- From fields to a note ---- */
 
-/* Appends one row of a charge, code or check-in in the form that a note uses. */
+/* Appends a charge, code or check-in in the legacy JSON format of order notes. */
 static void put_element(struct buf *out, enum order_field tag, struct order_row *row)
 {
     json_put_comma(out);
@@ -241,7 +243,7 @@ static void put_element(struct buf *out, enum order_field tag, struct order_row 
     }
 }
 
-/* Appends the member of a note that holds this nonempty field. */
+/* Appends a nonempty order field as a member of the order's legacy JSON note. */
 static void put_member(struct buf *out, enum order_field tag, struct span value)
 {
     struct order_row row;
@@ -307,8 +309,8 @@ bool order_put_guest_contact(struct buf *out, struct span customer, struct span 
 
 /* ---- Reading either form ---- */
 
-/* Converts the note and the guest's contact details of an order without ORDER_TYPED into the
- * store's `converted` buffer. Returns the booking time in the note, or 0. */
+/* Converts the legacy JSON note and the guest contact details of an unmigrated order to encoded
+ * fields, in s->converted. Returns the booking time in the note, or 0. */
 static uint64_t convert_order(const struct store *s, const struct order *o)
 {
     /* The buffer is a cache, and not a part of the state. */
@@ -324,8 +326,9 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     return booked_ms;
 }
 
-/* Returns the order's newest version if it has been migrated since version o, and otherwise o.
- * Webhooks read the versions of a log entry when later effects may have deleted the note. */
+/* Returns the order's newest version if it has been migrated to typed fields, and otherwise `o`.
+ * Webhooks read older versions of an order, whose JSON note the migration may already have
+ * deleted. */
 static const struct order *migrated_version(const struct store *s, const struct order *o)
 {
     const struct order *newest = store_order(s, order_id(o));
@@ -349,8 +352,8 @@ bool store_order_row(const struct store *s, const struct order *o, enum order_fi
     return order_row_next(tag, &value, row);
 }
 
-/* Returns the booking time of an order without ORDER_TYPED. Its note has the time only if the order
- * has changed since it was booked. */
+/* Returns the booking time of an unmigrated order, or 0 if it has none. `noted_ms` is the time in
+ * its JSON note, which is set only if the order has changed since it was booked. */
 static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
 {
     if (o->status == ORDER_BOOKED) {
@@ -391,7 +394,9 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
     struct effect migrate = { .kind = EFFECT_ORDER_MIGRATE, .id = order_id(o) };
     migrate.time_ms = untyped_booked_ms(o, convert_order(s, o));
-    if (o->status == ORDER_BOOKED) { /* Its printed tickets show only the order's ID. */
+    /* Tickets that were printed before the migration show only the order ID, so that ID must remain
+     * valid for admission. */
+    if (o->status == ORDER_BOOKED) {
         struct order_row state = { .number = { [TICKET_STATE_ID_ADMITS] = 1 } };
         size_t start = order_field_begin(&s->converted, ORDER_TICKET_STATE);
         order_row_put(&s->converted, ORDER_TICKET_STATE, &state);
@@ -407,7 +412,8 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
         rc = store_do(s, &drop_note, e);
     }
     if (rc == 0 &&
-        o->status == ORDER_BOOKED) { /* It counts as paid elsewhere when it was booked. */
+        /* Record the order in the ledger as paid outside Usher at its booking time. */
+        o->status == ORDER_BOOKED) {
         struct effect sale = { .kind = EFFECT_LEDGER,
                                .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,
                                .id = migrate.id,

@@ -56,18 +56,18 @@ static void list_by_customer(const struct listing *l)
     }
 }
 
-/* Returns true if the order is in this event's linked list, which is so if its first place is
- * there. */
+/* Returns true if the order is in this event's linked list, which contains the orders whose first
+ * place is at the event. */
 static bool is_in_event_list(const struct order *o, const struct event_object *ev)
 {
     return o->places_count > 0 && o->places[0].event == ev->pub.number;
 }
 
-/* Returns the first slot in the event's linked list that is newer than l->after, or 0.
+/* Returns the slot of the first order in the event's linked list that is newer than l->after, or 0.
  *
- * l->after is not in that list if its first place is at another event. The position is then
- * searched from three sides at once, and the nearest one finds it: from both ends of the event's
- * list, and backward from l->after through the list of all orders. */
+ * l->after is not in that list if its first place is at another event. Three searches therefore
+ * advance together until one finds the position: forward from the list's head, backward from its
+ * tail, and backward from l->after through the list of all orders. */
 static uint32_t event_list_resume(const struct listing *l, const struct event_object *ev)
 {
     const struct order_record *earlier = l->after;

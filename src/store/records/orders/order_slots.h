@@ -17,11 +17,13 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
 /* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id);
 
-/* Returns true on the first call for a store. The caller must then discard what it has indexed,
- * because this store has replaced the previous one. All of its orders count as changed. */
+/* Registers the caller as the index that follows this store's changes, and returns true only on the
+ * first call for a store. The caller must then discard what it has indexed, because this store has
+ * replaced the previous one. All of its orders count as changed. */
 bool store_claim_changes(struct store *s);
-/* Returns the lowest slot from `from` on whose order was created, changed or removed since the slot
- * was last acknowledged, or 0 if there is none. Undoing a change also counts as a change. */
+/* Returns the lowest slot, starting at `from`, whose order was created, changed or removed since
+ * the last store_acknowledge_slot() for it. Returns 0 if there is none. Undoing a change also
+ * counts as a change. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from);
 void store_acknowledge_slot(struct store *s, uint32_t slot);
 

@@ -165,7 +165,8 @@ static struct heap *heap_of(struct store *s, const struct order *o)
     return o->status == ORDER_HELD ? &s->held : &s->ended;
 }
 
-/* Returns an upper bound on the number of pairs that places_apply() creates for the order. */
+/* Returns an upper bound on the number of per-event counters, by customer and by ticket type, that
+ * places_apply() creates for the order. */
 static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
@@ -198,8 +199,8 @@ static bool same_seats(const struct order *a, const struct order *b)
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
 }
 
-/* Adds `by` to the counters that include this order. Unsigned wraparound lets the caller
- * subtract. */
+/* Adds `by` to the store's counts of live, ended and unmigrated orders, whichever apply to `o`.
+ * Pass (uint64_t)-1 to subtract one. `o` may be NULL. */
 static void count_order(struct store *s, const struct order *o, uint64_t by)
 {
     if (o != NULL) {
