@@ -48,12 +48,14 @@ struct cluster_member_change {
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
-#define POLICY_KNOWN        1u  /* The node reports its policy status. */
-#define POLICY_REFUSED      2u  /* The active policy fails to load on the node. */
-#define POLICY_UNRULED      4u  /* The node has no other active policy either, so it cannot sell. */
+#define POLICY_KNOWN        1u /* The node reports its policy status. */
+#define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
+/* The node has no earlier policy to fall back on, so it cannot sell. */
+#define POLICY_UNRULED      4u
 #define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
-#define PLUGIN_REFUSED      16u /* A plugin fails to load. The place is its name. */
-#define PLUGIN_FAILED       32u /* A plugin recently failed in a transaction. The place is its name. */
+#define PLUGIN_REFUSED      16u /* A plugin fails to load. policy_place holds its name. */
+/* A plugin recently failed in a transaction. policy_place holds its name. */
+#define PLUGIN_FAILED       32u
 #define PLUGIN_NOT_LOADED   256u  /* The routes, jobs and timers of a plugin fail to load. */
 #define PLUGIN_LACKS_SECRET 512u  /* The profile lacks a secret that a plugin declares. */
 #define PLUGIN_FAILING      1024u /* A route or a timer of a plugin has recently failed. */
@@ -123,7 +125,8 @@ struct cluster_options {
         /* A frame has arrived on CHANNEL_SERVICE. */
         void (*frame)(void *arg, const struct transport_peer *peer, const uint8_t *data,
                       size_t len);
-        /* The node cannot continue, for example after a disk error, its removal or a quarantine. */
+        /* The node cannot continue, for example after a disk error, its removal or a quarantine. If
+         * `stop_process` is true, the process must exit. */
         void (*fatal)(void *arg, const struct error *e, bool stop_process);
     } on;
     void *arg;
@@ -232,8 +235,8 @@ void cluster_status(struct cluster *c, struct cluster_status *out);
  * event loop for a long time must call this periodically to prevent an election. The call is cheap
  * and runs no callbacks. */
 void cluster_still_busy(struct cluster *c);
-/* A committed log entry, as returned by cluster_entry(). That function returns false if the entry
- * is not in memory. `data` is valid until the next event loop iteration. */
+/* A committed log entry. cluster_entry() fills it in, or returns false if the entry is not in
+ * memory. `data` is valid until the next event loop iteration. */
 struct cluster_entry {
     uint64_t term;
     bool command, change; /* If both are false, the entry is a barrier. */

@@ -71,7 +71,8 @@ static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *
 }
 
 /* Sorts the clock offsets and returns their median. For an even count it picks the middle value
- * that is closer to the local clock, so that neither of two nodes can outvote the other. */
+ * that is closer to the local clock, so a two-node cluster never treats the leader's clock as
+ * wrong. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
     qsort(offsets, n, sizeof *offsets, compare_offsets);

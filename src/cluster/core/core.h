@@ -206,8 +206,8 @@ void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, in
 bool has_deferred_callbacks(const struct cluster *c);
 
 /* Logs a fatal error and reports it to the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages and the process must exit. Only the first error is reported, and
- * after it the first error that stops the process. */
+ * also stops exchanging messages and the process must exit. Later errors are ignored, except for
+ * the first one that stops the process. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 /* Copies out the fatal error that has not been reported to the cluster's owner yet. Returns false

@@ -34,8 +34,8 @@ static void run_deferred_callbacks(struct cluster *c)
     }
 }
 
-/* The loop repeats until nothing changes, so work that a callback creates is handled in the same
- * run. */
+/* Runs the cluster's work loop until nothing changes, so work that a callback creates is handled in
+ * the same run. This may free the cluster. */
 void cluster_wake(struct cluster *c)
 {
     struct core_state *state = c->core_state;

@@ -97,8 +97,8 @@ void vitals_tick(struct cluster *c)
     }
 }
 
-/* A node whose disk stalled during bootstrapping or an election may have missed pings even though
- * its network is fine. */
+/* Resets every peer's count of missed pings at the start of a Raft term. A node whose disk stalled
+ * during bootstrapping or an election may have missed pings even though its network is fine. */
 void vitals_new_term(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

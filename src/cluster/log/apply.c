@@ -63,7 +63,8 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
     }
 }
 
-/* Applies a committed configuration, and notices if it removes this node. */
+/* Applies a committed Raft configuration. If it is the newest log entry and no longer lists this
+ * node, the node is marked as removed. */
 static void apply_change(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct buf before = c->conf;
@@ -146,8 +147,8 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     store_group_commit(c->store);
 }
 
-/* Applies a batch that is not in the store yet. Returns false if applying must pause before this
- * entry. */
+/* Applies a committed batch of transactions that this node has not already applied speculatively as
+ * the leader. Returns false if applying must pause before this entry. */
 static bool apply_replicated(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct log_state *state = c->log_state;

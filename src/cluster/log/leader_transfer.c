@@ -14,8 +14,8 @@
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 
-/* Usher chooses the target because libraft would pick any voter, even a disconnected one, if none
- * has the whole log. */
+/* Returns the ID of the connected voter that should lead next, or 0 if there is none. Usher chooses
+ * it because libraft would pick any voter, even a disconnected one, if none has the whole log. */
 uint64_t transfer_choose_target(const struct cluster *c)
 {
     uint64_t best = 0, best_match = 0;

@@ -46,8 +46,8 @@ void pop_own_batch(struct cluster *c)
     memmove(state->own, state->own + 1, state->own_count * sizeof state->own[0]);
 }
 
-/* The digests that were remembered for the undone batches are discarded too, because those states
- * never committed. */
+/* Undoes this leader's uncommitted batches in the store. Their remembered digests are discarded
+ * too, because those states never committed. */
 void propose_undo(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -78,8 +78,8 @@ void propose_notify_undone(struct cluster *c)
     c->run_again = true;
 }
 
-/* libraft's state has already changed when this runs. Batches that committed while this node led
- * are kept, and the others are undone. */
+/* Resets the leader's readiness after libraft's role or term has changed. If this node was the
+ * leader (`led`), its committed batches are kept and the others are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_state *state = c->log_state;
@@ -267,8 +267,9 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
     return 0;
 }
 
-/* Submits the open batch to Raft as a log entry, and takes ownership of `entry`. On failure, the
- * batch's changes to the store are undone. */
+/* Submits the open batch to Raft as a log entry, and takes ownership of `entry`. `internal` is true
+ * for a batch of the cluster module itself, which has no client responses. On failure, the batch's
+ * changes to the store are undone. */
 static int propose_batch(struct cluster *c, struct buf *entry, bool internal, struct error *e)
 {
     struct log_state *state = c->log_state;

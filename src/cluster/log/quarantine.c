@@ -95,8 +95,9 @@ static void quarantine_enter(struct cluster *c, const char *why)
     cluster_fail(c, false, ERR_NOTREADY, "%s", state->quarantine_text);
 }
 
-/* Checks whether a majority agrees on the digest before `index`. If so, this node either
- * quarantines itself or resumes applying. */
+/* Checks whether a majority of the voters had the same state digest before entry `index`. If that
+ * digest differs from this node's, the node quarantines itself. If it is the same, a paused node
+ * resumes applying entries. */
 static void compare_digests(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;

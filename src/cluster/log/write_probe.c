@@ -51,8 +51,8 @@ static struct write_probe *find_free_slot(struct cluster *c)
     return NULL;
 }
 
-/* Returns a probe whose entry has not committed yet, or NULL. A new request can share that entry,
- * because it commits after the request arrived. */
+/* Returns a write probe whose barrier entry has not committed yet, or NULL. A new probe can reuse
+ * that entry, because its commit still proves that writes work after the new request arrived. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
     const struct log_state *state = c->log_state;
@@ -64,8 +64,8 @@ static const struct write_probe *find_pending(const struct cluster *c)
     return NULL;
 }
 
-/* Starts a probe that shares the pending barrier or submits a new one. Returns NULL if that is not
- * possible now. */
+/* Starts the write probe `id`, which tests that the cluster can commit. It reuses an uncommitted
+ * probe's barrier entry or submits a new one. Returns NULL if that is not possible now. */
 static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
 {
     struct write_probe fresh = { .id = id, .began_ns = c->env->ops->mono_ns(c->env) };

@@ -160,8 +160,8 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
     }
     *other = p->member && p->node_id != from->node_id;
     if (*other) {
-        /* A sender without this cluster's ID has an erased disk at a member's address, which
-         * on_admit() reports. */
+        /* Accept the sender only if it has this cluster's ID. Otherwise it is a node with an erased
+         * disk at a member's address, which on_admit() reports. */
         return has_cluster(c) && from->cluster_id == c->identity.cluster_id ? p : NULL;
     }
     p->node_id = from->node_id;

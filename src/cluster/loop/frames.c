@@ -121,8 +121,9 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
 }
 
-/* These are the frames that a leader sends to a node that was disconnected for a long time. None of
- * them counts toward a majority. */
+/* Returns true for the kinds of frame that a node accepts even if its outdated configuration has
+ * another node ID for the sender's address. A leader sends them to a node that was disconnected for
+ * a long time. None of them counts toward a majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

@@ -18,7 +18,8 @@ static void on_work_done(struct cluster *c)
     stop_finish(c);
 }
 
-/* Notifies the submodules of a new Raft role or term. `led` is true if this node was the leader. */
+/* Notifies the submodules of a new Raft role or term. `led` is true if this node was the leader
+ * until now, and `new_term` is true if the term has changed. */
 static void on_state_changed(struct cluster *c, bool led, bool new_term)
 {
     if (new_term) {

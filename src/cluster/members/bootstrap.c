@@ -128,7 +128,7 @@ static void send_config(struct cluster *c, struct cluster_peer *p, struct span c
 }
 
 /* Sends a peer this node's bootstrap state and address list, and the initial configuration if the
- * peer needs it. */
+ * peer needs it. If `want_reply` is true, the peer responds with its own hello. */
 static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
@@ -294,8 +294,8 @@ static size_t count_eligible_peers(const struct cluster *c, bool promised)
     return n;
 }
 
-/* Durably records this node as the founder with a random cluster ID, and moves on to asking the
- * peers to join. */
+/* Durably records that this node is creating the cluster, with a random cluster ID. It then enters
+ * BOOTSTRAP_ASK, in which it asks the peers to join. */
 static void generate_cluster_id(struct cluster *c)
 {
     struct error e = { 0 };
@@ -371,8 +371,8 @@ static void request_promises(struct cluster *c)
     }
 }
 
-/* Moves the founder to its next bootstrap state if possible. If `tick` is true, it also repeats its
- * requests for promises. */
+/* Advances the bootstrap on the node that creates the cluster (the founder), if possible. If `tick`
+ * is true, it also repeats its requests to the peers that have not agreed to join yet. */
 static void founder_advance(struct cluster *c, bool tick)
 {
     if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&

@@ -93,7 +93,9 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
     return ERR_NOTREADY;
 }
 
-/* Returns 0 and the candidate's ID if its version and state allow it to join. */
+/* Checks the hello frame of a node that is to be added. Returns 0 and sets *node_id if the node can
+ * join. Returns ERR_CONFLICT, with the reason in `st`, if its major version differs or it has
+ * agreed to join another cluster. */
 static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node_id,
                        struct cluster_change_state *st)
 {
@@ -140,7 +142,8 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     return check_hello(c, p, node_id, st);
 }
 
-/* The connection to the new node is rejected as long as the old identity is a member, so this check
+/* Checks whether the node that now runs at the address of the member `old` can replace it, and sets
+ * *node_id if so. Its connection is rejected as long as the old identity is a member, so this check
  * can use only what the handshake revealed. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)

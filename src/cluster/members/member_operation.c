@@ -55,8 +55,8 @@ static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
     return time > op->deadline_ms || now > state->timeout_at_ms;
 }
 
-/* Gets the last log index that a member is known to have stored. Returns false if libraft cannot
- * tell. */
+/* Sets *match to the last log index that a member is known to have stored. Returns false if libraft
+ * does not know it. */
 static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t *match)
 {
     raft_index at = 0;
@@ -97,11 +97,11 @@ static void end_successfully(struct cluster *c, struct member_op *op)
     end_operation(c, op, &result);
 }
 
-/* Fills `how` with an enum member_failure value and a formatted message. */
+/* Declared separately so that the compiler checks the format string. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Fills in the result of a membership change. `failed` is its outcome code, and the format
- * describes it. */
+/* Sets the result of a membership change to the status `failed`, an enum member_failure, and a
+ * printf-style message. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
 {
     va_list args;
@@ -112,7 +112,8 @@ static void set_result(struct member_result *result, uint8_t failed, const char 
     va_end(args);
 }
 
-/* Fills `how` with the result for a new node that did not become a voter before the deadline. */
+/* Sets `result` to the failure of a change whose new node did not become a voter before the
+ * deadline. */
 static void set_join_timeout_result(const struct cluster *c, const struct member_op *op,
                                     struct member_result *result)
 {
@@ -128,7 +129,8 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
     }
 }
 
-/* Fills `how` with the result for a node that could not be removed before the deadline. */
+/* Sets `result` to the failure of a change whose old node could not be removed before the
+ * deadline. */
 static void set_removal_timeout_result(const struct cluster *c, const struct member_op *op,
                                        struct member_result *result)
 {
@@ -145,8 +147,9 @@ static void set_removal_timeout_result(const struct cluster *c, const struct mem
 
 /* ---- Steps --------------------------------------------------------------------------------- */
 
-/* Returns true if the learner has the whole log, or has just finished a catch-up round within an
- * election timeout. Starts the next round when one ends. */
+/* Returns true if the learner is ready to become a voter. That is so if it has the whole log, or if
+ * it has just replicated all entries that existed at the start of a catch-up round in less than an
+ * election timeout. When a round ends, this function starts the next. */
 static bool learner_has_caught_up(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;

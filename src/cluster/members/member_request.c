@@ -82,8 +82,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return a;
 }
 
-/* Remembers which node started a leadership transfer, because that node stops reporting itself as
- * the leader during the transfer. */
+/* Stores `by`, the address of the responding leader, if `stage` shows that it has started a
+ * leadership transfer. That node stops reporting itself as the leader during the transfer, so its
+ * address is not available later. */
 static void remember_old_leader(struct change_request *a, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && a->old_leader[0] == '\0') {
@@ -137,7 +138,8 @@ static void evaluate_locally(struct cluster *c, struct change_request *a, bool c
 
 /* ---- Ending a request locally ---------------------------------------------------------------- */
 
-/* Fails a request with ERR_NOQUORUM. The message says whether the change has already started. */
+/* Fails a membership change request with ERR_NOQUORUM because no leader responds. The message says
+ * whether the change has already started. */
 static void fail_without_leader(struct change_request *a)
 {
     if (a->logged) {

@@ -93,8 +93,9 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
 
 /* ---- Checks -------------------------------------------------------------------------- */
 
-/* Returns 0 if the server `gone` can be removed. It must not be the last voter and, unless `force`
- * is true, a majority of the remaining voters must be reachable. */
+/* Returns 0 if the server `gone` can be removed, and otherwise an error code that `st` explains. It
+ * must not be the last voter and, unless `force` is true, a majority of the remaining voters must
+ * be reachable. */
 static int check_quorum(struct cluster *c, const struct raft_server *gone, bool force,
                         struct cluster_change_state *st)
 {

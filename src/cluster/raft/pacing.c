@@ -46,7 +46,8 @@ static bool is_faster(const struct cluster *c, const struct cluster_peer *a,
     return of_a != of_b ? of_a > of_b : a->pace.progress_rank < b->pace.progress_rank;
 }
 
-/* Returns true if the leader and the followers that are faster than `p` are not yet a majority. */
+/* Returns true if follower `p` is needed for a commit, because the leader and the followers that
+ * are faster than `p` do not form a majority. */
 static bool is_needed_for_commit(const struct cluster *c, const struct cluster_peer *p)
 {
     /* A leader that is being removed does not count toward the majority. */
@@ -103,8 +104,9 @@ static void hold_entries(struct cluster *c, struct cluster_peer *p,
     p->pace.held_bytes += bytes;
 }
 
-/* Returns true if the entries that are held back for this follower should be sent now. They are due
- * 1 ms before the timer fires, so that they can be sent together with a new entry. */
+/* Returns true if the entries that are held back for this follower should be sent now. The batching
+ * interval counts as over 1 ms early, so that they can be sent together with a new entry instead of
+ * by the timer. */
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);

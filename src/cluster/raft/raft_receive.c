@@ -50,9 +50,10 @@ static uint64_t message_term(const struct raft_message *m)
     }
 }
 
-/* Moves the start of an AppendEntries up to the commit index if it refers to entries that this node
- * has compacted (invariant R4). This is safe because committed entries are identical on all nodes.
- * libraft knows the term of the entry just before the log only if the snapshot ends there. */
+/* Removes the already committed entries from an incoming AppendEntries if it starts in the part of
+ * the log that this node has compacted (invariant R4). This is safe because committed entries are
+ * identical on all nodes. It is needed because libraft knows the term of the entry just before its
+ * log only if the snapshot ends there. */
 static void skip_compacted_entries(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
@@ -116,8 +117,8 @@ static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint6
     }
 }
 
-/* Returns false if a decoded message must be dropped. Otherwise it adjusts the message for
- * libraft. */
+/* Decides whether a decoded Raft message may be passed to libraft, and adjusts it where libraft
+ * would mishandle it. Returns false if the message must be dropped. */
 static bool accept_message(struct cluster *c, struct raft_message *m, struct cluster_peer *p)
 {
     if (message_term(m) > raft_current_term(&c->raft) + TERM_JUMP_MAX) {

@@ -93,7 +93,8 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
 }
 
 /* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves it uninitialized when
- * it responds to an older term, and may set it beyond the rejected index. */
+ * it responds to a message from an older term (`stale` is true), and may set it beyond the rejected
+ * index. */
 static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {

@@ -54,9 +54,9 @@ static void vote_for_self_in_new_term(struct cluster *c)
     driver_must_step(c, &event, "own vote");
 }
 
-/* Returns true if the timer fired more than a heartbeat late, but never twice in a row. Messages
- * from peers may still be unread in that case, so the caller lets the event loop read them before
- * it reports a timeout. */
+/* Returns true if the timer fired more than one heartbeat interval after `due`. Messages from peers
+ * may still be unread in that case, so the caller lets the event loop read them before it reports a
+ * timeout. It never returns true twice in a row, so the timeout is delayed only once. */
 static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
 {
     struct driver_state *state = c->driver_state;
@@ -99,8 +99,9 @@ static void on_timer(void *arg)
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");
     }
-    /* A server that became a spare keeps its old "last sent" time, which puts every deadline in the
-     * past. Wait half a heartbeat to avoid a busy loop. */
+    /* If a server has changed to libraft's "spare" role, the time of the last message to it is no
+     * longer updated, so the next deadline is always in the past. Wait half a heartbeat to avoid a
+     * busy loop. */
     if (!is_halted(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
         state->timer_at = now + after;

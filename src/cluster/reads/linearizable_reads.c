@@ -98,7 +98,8 @@ static void reads_fail(struct cluster *c, int status)
     }
 }
 
-/* Marks the reads for which a round or a committed entry has confirmed this node's leadership. */
+/* Marks the pending reads for which this node's leadership has been confirmed since they arrived,
+ * either by responses from a majority or by the commit of a newer entry. */
 static void mark_confirmed_reads(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -114,7 +115,8 @@ static void mark_confirmed_reads(struct cluster *c)
     }
 }
 
-/* Completes the reads that are confirmed and applied, and starts a new round for the others. */
+/* Completes the linearizable reads for which leadership is confirmed and the log is applied far
+ * enough. If others remain, it asks the voters to confirm leadership again. */
 void reads_run(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;

@@ -83,8 +83,8 @@ struct siblings {
     unsigned count;
 };
 
-/* Counts the directory entry `other` if its name differs from the backup's only in digits, and
- * tracks the oldest such name. */
+/* Counts the file `other` if its name differs from the new backup's only in digits, and remembers
+ * the alphabetically first such name, which belongs to the oldest backup. */
 static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
@@ -195,8 +195,8 @@ static void start_job(struct backup_file *f)
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
-/* Takes over the next piece of the backup stream, or its error, and passes it to the background
- * job. */
+/* Receives the next piece of the backup stream, takes ownership of its bytes and starts the
+ * background job that writes them. After an error, that job removes the partial file. */
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last)
 {
     struct backup_file *f = arg;

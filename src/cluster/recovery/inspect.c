@@ -47,8 +47,9 @@ static void store_conf(struct cluster_inspection *out, uint64_t index, const voi
     out->conf_index = index;
 }
 
-/* Loads a snapshot into *store, and its configuration into conf_of unless that is NULL. If the
- * snapshot is damaged, this records the damage, leaves *store NULL and returns 0. */
+/* Loads a snapshot into *store. Unless `conf_of` is NULL, the snapshot's Raft configuration is
+ * stored there. If the snapshot is damaged, this records the damage in `in`, leaves *store NULL and
+ * returns 0. */
 static int load_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                          struct store **store, struct cluster_inspection *conf_of, struct error *e)
 {

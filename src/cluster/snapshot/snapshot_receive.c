@@ -217,7 +217,8 @@ static void on_restarted(void *arg, int status)
     cluster_wake(c);
 }
 
-/* This runs inside driver_step(), after libraft has discarded its log (invariant SR3). */
+/* Starts replacing the log and the store with a received snapshot. This runs inside driver_step(),
+ * after libraft has discarded its log (invariant SR3). */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
     struct snapshot_state *state = c->snapshot_state;

@@ -216,7 +216,8 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Starts reading the next chunk on a background thread, if the window has space for it. */
+/* Starts reading the next chunk of the snapshot on a background thread, unless WINDOW chunks are
+ * still unacknowledged. */
 static void start_job(struct snapshot_sending *s)
 {
     if (s->busy || s->end || s->offset - s->acked >= (uint64_t)WINDOW * SNAPSHOT_CHUNK_BYTES) {

@@ -88,8 +88,9 @@ static void taking_free(struct snapshot_taking *s)
 
 /* ---- Compacting the log after a snapshot ----------------------------------------------------- */
 
-/* Returns the last log index to remove after a snapshot at `index`. The log keeps about an eighth
- * of the snapshot threshold in bytes, and at least one entry. */
+/* Returns the last log index to remove after a snapshot at `index`. The entries that remain before
+ * `index` total about an eighth of the log size that triggers a snapshot. The entry at `index`
+ * always remains. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
@@ -145,7 +146,7 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
              (unsigned long long)s->index, (unsigned long long)s->bytes, c->log.count);
 }
 
-/* Makes a failed snapshot due again after RETRY_MS. */
+/* Schedules another attempt at a failed snapshot, after RETRY_MS. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
     c->snapshot_state->bytes_before -= s->log_bytes;
