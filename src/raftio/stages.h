@@ -59,7 +59,8 @@ struct stage_report {
 
 extern _Thread_local bool stages_measured;
 
-enum stage stage_switch(enum stage to); /* Enters stage `to` and returns the previous stage. */
+/* Enters stage `s` and returns the previous stage, which the caller passes to stage_leave(). */
+enum stage stage_switch(enum stage to);
 
 static inline enum stage stage_enter(enum stage s)
 {

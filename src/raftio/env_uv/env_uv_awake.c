@@ -60,7 +60,8 @@ void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_
     }
 }
 
-/* While an idle handle is active, libuv polls without waiting. */
+/* This callback does nothing. It exists because libuv polls without waiting while an idle handle is
+ * active. */
 static void on_idle(uv_idle_t *idle) { (void)idle; }
 
 void env_uv_awake_before_sleep(struct env_uv *u)

@@ -119,8 +119,9 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
 }
 
-/* Handles the timer. A timed-out attempt moves on to the next address, and anything else is
- * reported as a failure. */
+/* Handles the timer of a connection request. If connecting to one address has timed out, it tries
+ * the next. Otherwise the name lookup has failed or timed out, or the address is invalid, and it
+ * reports the failure. */
 static void connect_expired(uv_timer_t *t)
 {
     struct connecting *c = t->data;

@@ -98,8 +98,8 @@ static bool may_read(const struct env_stream *s)
     return !s->closing && !s->paused && s->buffered.len == 0;
 }
 
-/* Keeps reading a stream, with the whole buffer, for as long as each read fills the space it was
- * given. */
+/* Reads more data from a stream if the previous read, `call`, filled its buffer. It repeats this,
+ * with the whole shared buffer, until a read returns less or READS_MAX is reached. */
 static void read_remaining(struct env_stream *s, struct socket_call call)
 {
     for (int i = 1; i < READS_MAX && call.result == (ssize_t)call.len && may_read(s); i++) {
@@ -296,8 +296,8 @@ static void handle_send_result(struct env_stream *s, ssize_t result)
     update_poll(s);
 }
 
-/* Sends the queued data of the given streams. A response to a client is usually a single chunk, and
- * all such streams share one system call. */
+/* Sends the queued data of the given streams. Client streams that have a single queued chunk, which
+ * is usual for a response, are sent together in one system call. */
 static void send_all(struct env_uv *u, struct env_stream **streams, size_t count)
 {
     struct env_stream *batched[SOCKET_CALLS_MAX];

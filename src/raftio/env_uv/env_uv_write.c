@@ -49,8 +49,9 @@ static bool is_aligned(const struct env_write *w)
     return ((w->at | w->len | (uintptr_t)w->data) & (ENV_BLOCK_BYTES - 1)) == 0;
 }
 
-/* Returns true if `err` only means that the kernel cannot do this write asynchronously, so a worker
- * should do it. Disables asynchronous writes for the file if the problem is permanent. */
+/* Returns true if the errno value `err` only means that the kernel cannot do this write
+ * asynchronously, so a worker thread should do it. It also disables asynchronous writes for the
+ * file if the problem is permanent. */
 static bool should_retry_on_worker(struct env_file *f, int err)
 {
     if (err == EAGAIN && ++f->direct_eagain_count < EAGAIN_MAX) {

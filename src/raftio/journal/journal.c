@@ -37,8 +37,8 @@
 /* Log bytes between two size samples. This is the accuracy of journal_log_bytes() after a
  * compaction. */
 #define SAMPLE_BYTES    ((uint64_t)64 * 1024)
-/* If writes are faster than this, the event loop polls for their completion, because waking from
- * sleep would add a tenth to their latency. */
+/* If writes take less than this many microseconds, the event loop polls for their completion,
+ * because waking from sleep would add a tenth to their latency. */
 #define QUICK_WRITE_US  400
 
 static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump); }
@@ -52,7 +52,7 @@ void journal_fail(struct journal *j, const struct error *e)
     }
     j->failed = e->code != 0 ? e->code : ERR_IO;
     log_error("%s; this error is fatal, so the node is stopping", e->message);
-    pump_later(j); /* The pump fails the operations that are waiting for disk space. */
+    pump_later(j); /* journal_pump() then fails the operations that are waiting for disk space. */
     if (j->options.fatal != NULL) {
         j->options.fatal(j->options.arg, e);
     }
@@ -82,7 +82,7 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
     j->samples[j->samples_count++] = (struct size_sample){ index, before };
 }
 
-/* Drops the samples of log entries at `index` and later. */
+/* Drops the log size samples that were taken at entry `index` or later, after a truncation. */
 static void truncate_samples(struct journal *j, uint64_t index)
 {
     while (j->samples_count > 0 && j->samples[j->samples_count - 1].index >= index) {
@@ -221,8 +221,7 @@ static void write_done(struct env_job *job)
     if (status != 0) {
         journal_fail(j, &j->write.error);
     }
-    /* This job failed, or another job failed meanwhile. The pump then fails the rest of the
-     * queue. */
+    /* This job or another one has failed. journal_pump() then fails the rest of the queue. */
     if (j->failed != 0) {
         complete_ops(done, status);
         journal_pump(j);
@@ -250,8 +249,9 @@ static void direct_done(struct env_job *job)
     write_done(job);
 }
 
-/* Returns the maximum size of the next batch: the free space of the current segment or of the
- * spare, whichever is larger. A batch can thus span these two segments, but never needs a third. */
+/* Returns the maximum size of the next batch: the free space of the current log segment or of the
+ * preallocated next one, whichever is larger. A batch can thus span these two segments, but never
+ * needs a third. */
 static uint64_t batch_limit(const struct journal *j)
 {
     const struct log_writer *w = &j->log;
@@ -260,8 +260,8 @@ static uint64_t batch_limit(const struct journal *j)
     return current_space > spare ? current_space : spare;
 }
 
-/* Moves only the queued votes to `running`, in order, past the appends that are waiting for disk
- * space. Returns false if there are no votes. */
+/* Moves the queued vote operations to j->running, in order, so that they overtake the appends that
+ * are waiting for disk space. Returns false if there are no votes. */
 static bool dequeue_votes(struct journal *j)
 {
     QUEUE(struct op) votes = { NULL, NULL };
@@ -276,8 +276,9 @@ static bool dequeue_votes(struct journal *j)
     return j->running != NULL;
 }
 
-/* Moves the next batch from the queue to `running`. Returns false if everything queued must wait
- * for a spare segment. Sets *direct if the batch can be written without a worker. */
+/* Moves the next batch of operations from the queue to j->running. Returns false if everything
+ * queued must wait until the next log segment has been created. Sets *direct to true if the batch
+ * can be written without a worker thread. */
 static bool dequeue_batch(struct journal *j, bool *direct)
 {
     uint64_t limit = batch_limit(j), bytes = 0;
@@ -528,7 +529,8 @@ void journal_continue_close(struct journal *j)
         return;
     }
     if (!j->final_tick_started) {
-        /* A final tick writes the durable mark and then calls this function again. */
+        /* Run the periodic tick one last time to record how far the log is synced. It calls this
+         * function again when it has finished. */
         j->final_tick_started = true;
         journal_start_tick(j);
         return;

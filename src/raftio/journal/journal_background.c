@@ -162,8 +162,8 @@ void journal_request_spare(struct journal *j, uint64_t bytes)
 
 /* ---- The tick ---- */
 
-/* Measures the free disk space and, if requested, writes the durable mark. It runs on a worker
- * thread. */
+/* Measures the free disk space and, if requested, records in the `mark` file how far the log has
+ * been synced. It runs on a worker thread. */
 static void tick_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -179,8 +179,8 @@ bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
     return free_bytes < j->options.reserve_bytes + (has_spare ? 0 : j->options.segment_bytes);
 }
 
-/* Updates the low-space flag from the tick's measurement, retries a postponed spare and schedules
- * the next tick. */
+/* Updates the low-space flag from the periodic measurement, tries again to create the next log
+ * segment if that has failed, and schedules the next tick. */
 static void tick_done(struct env_job *job)
 {
     struct journal *j = job->arg;

@@ -157,8 +157,8 @@ int opening_list(struct opening *o);
  * Sets *restart if the log must be restarted after the snapshot. */
 int opening_check_snapshot(struct opening *o, bool *restart);
 int opening_lock(struct opening *o, int flags);
-/* These record a snapshot or an unknown file for journal_inspect(). The first returns false if out
- * of memory. */
+/* During journal_inspect(), these add a snapshot file or an unrecognized file to the results.
+ * inspect_add_snapshot() returns false if out of memory. */
 bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term);
 void inspect_add_other(struct opening *o, const char *name);
 /* Reads all segments and finds the end of the log, without modifying any file. */

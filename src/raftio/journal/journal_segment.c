@@ -110,9 +110,10 @@ static int no_memory(struct error *e)
 
 static uint64_t range_begin(const struct log_writer *w) { return round_down_to_block(w->range_at); }
 
-/* Returns the offset at which the write of the buffered range ends, normally the next block
- * boundary. A segment created by an older version may end inside that block. A truncated segment
- * has no space for the seal record, which then extends the file. */
+/* Returns the file offset at which the write of the buffered records ends, which is normally the
+ * next block boundary. It is earlier if the file ends inside that block, as in segments from older
+ * versions. If such a file is too short for the segment's final (seal) record, the write extends
+ * it. */
 static uint64_t range_end(const struct log_writer *w)
 {
     uint64_t end = round_up_to_block(w->offset);
@@ -219,7 +220,8 @@ static int begin_segment(struct log_writer *w, struct error *e)
     return 0;
 }
 
-/* Seals and syncs the current segment, and makes the spare the current one. */
+/* Ends the current log segment with a seal record, syncs it, and switches to the preallocated next
+ * segment. */
 static int switch_to_spare(struct log_writer *w, struct error *e)
 {
     ASSERT(w->spare != NULL);

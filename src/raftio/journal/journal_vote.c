@@ -68,7 +68,7 @@ static int open_named(struct env *env, const char *dir, const char *name, int fl
     return rc;
 }
 
-/* Opens the two vote files and the file of the durable mark. */
+/* Opens the two vote files and the `mark` file, which records how far the log has been synced. */
 static int open_slot_files(struct slots *s, const char *dir, int flags, struct error *e)
 {
     int rc = 0;
@@ -125,8 +125,8 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
     return rc != 0 ? rc : slots_write_mark(s, 0, e);
 }
 
-/* Reads and decodes one slot. Only I/O errors are returned. Invalid content is reported in
- * *status. */
+/* Reads and decodes the vote or mark record at offset `at` of a file. It returns only I/O errors,
+ * and reports invalid content in *status. */
 static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot_kind kind,
                      struct file_slot *out, enum format_status *status, struct error *e)
 {
@@ -139,8 +139,9 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
     return rc;
 }
 
-/* Returns ERR_CORRUPT if the slot belongs to another node or has an unknown version. A torn write
- * or bit rot cannot cause that, so it is an error even if the other slot is valid. */
+/* Returns ERR_CORRUPT if `status` shows that a vote or mark record belongs to another node or has
+ * an unknown version, and 0 otherwise. A torn write or bit rot cannot cause that, so it is an error
+ * even if the record's other copy is valid. */
 static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
                                enum format_status status, struct error *e)
 {
@@ -201,7 +202,8 @@ static int repair_vote(struct slots *s, const char *dir, struct error *e)
     return write_slot(s, s->vote[other], 0, SLOT_VOTE, &s->current_vote, e);
 }
 
-/* Loads the durable mark from the newer valid one of its two copies. Fails if both are damaged. */
+/* Loads the position up to which the log has been synced (the durable mark). The file has two
+ * copies, and the newest valid one is used. Returns ERR_CORRUPT if both are damaged. */
 static int read_mark(struct slots *s, const char *dir, struct error *e)
 {
     bool found = false;

@@ -183,8 +183,8 @@ static struct link *link_find(const struct transport *t, const char *address)
     return l;
 }
 
-/* Schedules the final tick, which frees the transport, once it is closing and nothing is left
- * open. */
+/* If the transport is closing and has no links or connections left, starts the timer whose callback
+ * frees it. */
 static void finish_closing(struct transport *t)
 {
     if (t->closing && t->links == NULL && t->conns == NULL && t->dials == 0) {
@@ -362,7 +362,8 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
     }
 }
 
-/* Forgets a connection that is about to be freed, and schedules a reconnect for its link. */
+/* Removes a connection that is about to be freed from the transport's list. If it was an outgoing
+ * connection, schedules a reconnect. */
 static void on_gone(void *arg, struct peer_conn *c)
 {
     struct transport *t = arg;

@@ -149,7 +149,8 @@ void conn_crypto_failed(struct peer_conn *c)
     conn_fail(c, FAULT_LOST, ERR_INTERNAL, "libcrypto failed (out of memory?)");
 }
 
-/* Seals and queues one frame, taking over b's memory. Running out of memory closes the
+/* Adds a header and a MAC to the payload in `b`, encrypts it if the connection uses encryption, and
+ * queues the frame. It takes ownership of b's memory. Running out of memory closes the
  * connection. */
 static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
 {
@@ -272,8 +273,8 @@ static bool handle_cluster_change(struct peer_conn *c, uint64_t cluster_id)
     return !conn_is_closing(c);
 }
 
-/* Verifies and dispatches a complete frame. `plaintext` receives the plaintext and may point into
- * the frame itself. */
+/* Verifies and dispatches a complete frame. An encrypted body is decrypted into the buffer
+ * `plaintext`, which may point into the frame itself. */
 static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_len,
                          uint8_t *plaintext)
 {

@@ -25,7 +25,8 @@ void journal_inspection_damaged(struct journal_inspection *in, const struct erro
 
 bool journal_inspection_is_damage(int rc) { return rc == ERR_CORRUPT || rc == ERR_IO; }
 
-/* If rc indicates damage, records it as a finding and returns 0. Otherwise returns rc. */
+/* If `rc` means that a file is damaged, adds the error in `e` to the inspection's list of damage,
+ * clears `e` and returns 0. Otherwise returns `rc`. */
 static int note_damage(struct journal_inspection *in, int rc, struct error *e)
 {
     if (journal_inspection_is_damage(rc)) {

@@ -51,8 +51,8 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
     return rc;
 }
 
-/* Replays one segment and adds it to the log writer's list. `first` and `last` give its position
- * among the non-empty segments. */
+/* Replays one log segment and adds it to the log writer's list. `first` is true for the log's first
+ * segment, and `last` is true for its last non-empty one. */
 static int replay_one(struct opening *o, struct replay_segment *s, bool first, bool last)
 {
     char *path = journal_segment_path(o->j->dir, s->number);
@@ -97,7 +97,9 @@ static int confirm_torn_write(struct opening *o, size_t i, const struct replay_s
     return rc;
 }
 
-/* Determines where the next record goes, given the last non-empty segment s. */
+/* Determines the segment and offset at which the next log record will be written. `s` is the last
+ * non-empty segment, and `last` is its index in o->numbers. Returns ERR_CORRUPT if a later segment
+ * should exist but is missing. */
 static int find_end(struct opening *o, const struct replay_segment *s, size_t last)
 {
     uint64_t mark = o->j->slots.current_mark.a;
@@ -237,8 +239,8 @@ static int open_segment(struct opening *o, uint64_t number, struct env_file **ou
     return rc;
 }
 
-/* Writes and syncs the part of the log after the durable mark again, because it may exist only in
- * the page cache. That part may be in the previous, sealed segment. */
+/* Rewrites and syncs the end of the log, from the last position that is known to be synced, because
+ * that data may exist only in the page cache. It may be in the segment before the current one. */
 static int rewrite_end(struct opening *o)
 {
     struct env *env = o->j->env;
@@ -339,7 +341,7 @@ int load_writer(struct opening *o)
         }
         w->spare_capacity = size;
         if (size < j->options.segment_bytes) {
-            /* The spare is too small. It is created again when needed. */
+            /* The preallocated next segment is too small. It is created again when needed. */
             j->env->ops->file_close(w->spare);
             w->spare = NULL;
         }

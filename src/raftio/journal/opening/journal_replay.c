@@ -89,8 +89,9 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     }
 }
 
-/* Searches after the invalid bytes at offset `bad` for a record that proves that they had been
- * synced. Returns the offset of that record, or 0 if there is none. */
+/* Searches the segment after the invalid bytes at offset `bad` for a valid record that was written
+ * after those bytes had been synced. Such a record proves that they are corrupt and not a torn
+ * write. Returns its offset, or 0 if there is none. */
 static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
                                       uint64_t bad)
 {

@@ -157,8 +157,8 @@ static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t le
     return rc == 0 && got != len ? fail_damaged(r, at + got, "the file is truncated", e) : rc;
 }
 
-/* Validates both ends of a backup file of `size` bytes, and positions the reader at the first
- * block. */
+/* Validates the header and trailer of a backup file of `size` bytes, decodes the header into
+ * `head`, and positions the reader at the first block. */
 static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struct backup_head *head,
                                    struct error *e)
 {

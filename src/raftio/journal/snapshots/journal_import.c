@@ -44,8 +44,8 @@ static int put_blocks(struct import *m, const uint8_t *data, size_t len, struct 
     return rc;
 }
 
-/* Writes and syncs a whole snapshot file. It calls `next` for the data until that returns no
- * bytes. */
+/* Writes and syncs a whole snapshot file. It gets the data by calling `next` repeatedly, until a
+ * call provides no bytes. */
 static int write_all(struct import *m, struct span meta, journal_import_next next, void *arg,
                      struct error *e)
 {

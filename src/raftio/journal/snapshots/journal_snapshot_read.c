@@ -61,7 +61,7 @@ static int read_exact(struct journal_snapshot_reader *r, uint64_t at, void *out,
     return rc;
 }
 
-/* Validates both ends of a snapshot file against the expected index and term, and reads its
+/* Validates a snapshot file's header and trailer against the expected index and term, and reads its
  * metadata into `meta`. */
 static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t index, uint64_t term,
                                    struct buf *meta, struct error *e)
