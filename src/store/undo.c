@@ -207,6 +207,7 @@ void apply_change(struct store *s, struct undo u)
     g->records[g->len++] = u;
 }
 
+/* Reverts and discards the newest group's undo records until `len` are left. */
 void undo_down_to(struct store *s, size_t len)
 {
     struct undo_group *g = group_newest(s);
@@ -250,6 +251,8 @@ void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
     s->group_open = true;
 }
 
+/* Returns the index of the newest log entry that the current state depends on. If `undone` is true,
+ * the open transaction is ignored because the caller will undo it. */
 uint64_t store_index_shown(const struct store *s, bool undone)
 {
     if (!s->group_open) {
@@ -260,6 +263,8 @@ uint64_t store_index_shown(const struct store *s, bool undone)
     return changes > 0 ? g->index : g->index_before;
 }
 
+/* Closes the open group of transactions. It stays applied but uncommitted until
+ * store_group_commit(). */
 void store_group_seal(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open);

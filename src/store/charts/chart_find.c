@@ -126,6 +126,8 @@ int64_t chart_find(const struct chart *c, struct span label)
     return -1;
 }
 
+/* Returns the hash table slot at which the lookup of a seat label starts, for prefetching, or
+ * NULL. */
 const void *chart_label_bucket(const struct chart *c, struct span label)
 {
     if (label.len == 0 || label.len > ID_BYTES_MAX || c->by_label.size == 0) {

@@ -45,12 +45,16 @@ static const do_function functions[] = {
     [EFFECT_LEDGER] = do_ledger,
 };
 
+/* Applies an effect from a committed log entry, without encoding it again. After an error, the
+ * caller must undo the transaction. */
 int effect_replay(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
     return functions[f->kind](s, f, e);
 }
 
+/* Encodes an effect into the open transaction and applies it. If it is rejected, the store is
+ * unchanged. */
 int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);

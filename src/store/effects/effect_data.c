@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "store/effects/effects_impl.h"
 
+/* Sets *id to the number of a ticket type or block reason, and stores the text first if it is new.
+ * Empty text has the number 0. */
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e)
 {
     *id = 0;
@@ -88,6 +90,8 @@ static void set_result_order(const struct store *s, struct result_entry *r, int 
     r->serial[i] = r->slot[i] != 0 ? (uint32_t)record_at(s, r->slot[i])->serial : 0;
 }
 
+/* Applies EFFECT_RESULT, which stores a request's outcome so that a retry gets the same
+ * response. */
 int do_result(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->request.len == 0 || f->request.len > ID_BYTES_MAX || f->user.len > ID_BYTES_MAX) {
@@ -121,6 +125,8 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
+/* Applies EFFECT_RESULT_DROP, which removes up to RESULTS_DROP_MAX stored request results from
+ * before f->time_ms. */
 int do_result_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t n = 0;

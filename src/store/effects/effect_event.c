@@ -403,6 +403,8 @@ static int decode_seat_mapping(struct span text, const struct chart *from, const
     return 0;
 }
 
+/* Applies EFFECT_EVENT_RECHART, which moves an event to another chart with an explicit mapping of
+ * seats. */
 int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);

@@ -7,6 +7,8 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
+/* Validates an encoded update of an order's optional fields. Returns 0, ERR_TOOBIG or
+ * ERR_BADARG. */
 int check_patch(struct span patch, struct error *e)
 {
     if (patch.len > ORDER_FIELDS_BYTES_MAX) {
@@ -31,6 +33,8 @@ static struct order *patched_copy(struct store *s, const struct order *o, struct
                                   order_metadata(o), buf_span(&s->merged));
 }
 
+/* Applies `patch` to the optional fields of `draft`, an order version that is not installed yet.
+ * Returns the version to use instead of `draft`, or NULL if out of memory. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch)
 {
     if (draft == NULL || patch.len == 0) {
@@ -54,6 +58,8 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
     return draft;
 }
 
+/* Deletes the optional fields that have the enum order_field_flag `flag` from an order version that
+ * is not installed yet. Returns the version to use instead of `draft`, or NULL if out of memory. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 {
     struct buf patch = BUF_INIT;
@@ -166,6 +172,9 @@ static struct order *copy_ticket_rows(struct store *s, struct order *draft,
     return apply_built_patch(s, draft, &patch);
 }
 
+/* Copies the per-ticket data of the order version `from` to the matching tickets of its next
+ * version, `draft`. Identical tickets are matched from the end if `keeps_last` is true. Returns the
+ * version to use instead of `draft`, or NULL if out of memory. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last)
 {
@@ -181,6 +190,9 @@ struct order *draft_follow_tickets(struct store *s, struct order *draft, const s
     return copy_ticket_rows(s, draft, from, new.partner, new.count);
 }
 
+/* Copies the per-ticket data of the order version `from` to `draft`, except for the tickets of each
+ * place i for which dropped[i] is true. Returns the version to use instead of `draft`, or NULL if
+ * out of memory. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped)
 {

@@ -243,6 +243,7 @@ static int delete_prefix(struct store *s, struct span prefix, struct error *e)
     }
 }
 
+/* Applies EFFECT_JOB, which adds, removes, retries or fails jobs, or pauses or resumes queues. */
 int do_job(struct store *s, const struct effect *f, struct error *e)
 {
     struct job_queue change = { .owner = f->id2, .name = f->id3 };

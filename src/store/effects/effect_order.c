@@ -60,6 +60,8 @@ static bool seats_differ(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) != 0;
 }
 
+/* Replaces the order in `slot` with the version `to`, or drops it if `to` is NULL, as a change that
+ * can be undone. It takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
@@ -191,6 +193,8 @@ void effect_places_free(struct store *s, struct effect_places *p)
     p->own = NULL;
 }
 
+/* Validates an effect's places, and converts ticket types that are given as text to name IDs. After
+ * success, the caller must call effect_places_free(). */
 int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
                        struct error *e)
 {
@@ -296,6 +300,8 @@ static int check_finish(const struct order *o, int code, struct error *e)
     return 0;
 }
 
+/* Applies EFFECT_FINISH, which releases, cancels or expires an order. If the effect lists only some
+ * of its places, the order stays live with the rest. */
 int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -335,6 +341,8 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
+/* Applies EFFECT_RESEAT, which moves an order to other seats, or exchanges seats with the order
+ * f->id2. */
 int do_reseat(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->id2.len > 0) {
@@ -382,6 +390,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
+/* Applies EFFECT_AMEND, which changes an order's metadata, its price or both. */
 int do_amend(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -56,6 +56,8 @@ static int take_part(const struct store *s, const struct order *o, struct parts 
     return left > 0 || want->count == 0 ? fail_not_held(s, o, want, e) : 0;
 }
 
+/* Divides an order's places into those that the effect lists (p->taken) and the rest (p->kept).
+ * After success, the caller must call parts_free(). */
 int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
                   struct error *e)
 {
@@ -157,6 +159,8 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Give ---- */
 
+/* Applies EFFECT_GIVE, which transfers a live order to another customer and erases its personal
+ * fields. */
 int do_give(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -214,6 +218,8 @@ static int anonymize_orders(struct store *s, struct customer *from, struct custo
     return rc;
 }
 
+/* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
+ * lose their personal data. */
 int do_forget(struct store *s, const struct effect *f, struct error *e)
 {
     struct customer *from = customer_find(s, f->id);

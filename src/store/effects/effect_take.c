@@ -107,6 +107,8 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
     }
 }
 
+/* Applies EFFECT_TAKE, which creates a held or booked order, or reserves the seats of an expired
+ * order again. */
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
     struct effect_places p;

@@ -33,6 +33,8 @@ static uint32_t start_of(const struct ledger_page *page, uint32_t position)
     return position > 0 ? page->end[position - 1] : 0;
 }
 
+/* Returns a 16-bit hash of an order ID, with which searches skip most entries of other orders
+ * without decoding them. */
 static uint16_t tag_of(struct span order) { return (uint16_t)hash64(order.data, order.len); }
 
 void ledger_close(struct store *s)
@@ -96,6 +98,8 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     return true;
 }
 
+/* Copies an encoded entry into the ledger's memory, where ledger_link() can add it without
+ * allocating. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
 {
     ASSERT(entry->serial == s->ledger.count + 1);
@@ -145,6 +149,9 @@ static void set_owing(struct store *s, uint32_t serial, bool owing)
     *word = owing ? *word | bit : *word & ~bit;
 }
 
+/* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
+ * newest entry. `slot` is its order's slot or 0, `previous` is that order's previous entry, and
+ * `owing` is true if a refund is owed after it. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
@@ -225,6 +232,8 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
     return false;
 }
 
+/* Returns the next serial after `after` that is the newest entry of an order that is owed a refund,
+ * or 0. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {
@@ -256,6 +265,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
+/* Returns the serial of the first ledger entry that the oldest uncommitted group added, and sets
+ * *count to how many it added. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     uint32_t first = s->ledger.count + 1;

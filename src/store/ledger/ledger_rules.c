@@ -34,6 +34,8 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
     }
 }
 
+/* Returns how much of the payment with serial `payment` an order still has, and how much of it is
+ * owed as a refund. `newest` is the serial of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };
@@ -50,7 +52,8 @@ struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32
     return share;
 }
 
-/* Applies a refund or an outgoing transfer to the entry's account, within the limits of L2. */
+/* Applies a refund or an outgoing transfer to the entry's account. Returns ERR_CONFLICT if the
+ * amount exceeds what the order has left of that payment (invariant L2). */
 static int withdraw(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct payment_share share = ledger_share(s, entry->previous, entry->payment);
@@ -67,7 +70,8 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
-/* Returns whether `in` receives exactly what the entry before it transfers out (L3). */
+/* Returns true if the ledger entry just before `in` is the outgoing half of the same transfer
+ * (invariant L3). */
 static bool completes_transfer(const struct store *s, const struct ledger_entry *in)
 {
     struct ledger_entry out;
@@ -81,7 +85,8 @@ static bool completes_transfer(const struct store *s, const struct ledger_entry 
            span_eq(out.currency, in->currency);
 }
 
-/* Returns whether the entry `newest` or an earlier one of its order has any amount. */
+/* Returns true if any of an order's ledger entries, up to the one with serial `newest`, has a
+ * nonzero payment, refund, transfer or sale amount. */
 static bool has_amounts(const struct store *s, uint32_t newest)
 {
     struct ledger_entry entry = { .previous = newest };
@@ -91,6 +96,8 @@ static bool has_amounts(const struct store *s, uint32_t newest)
     return entry.amount != 0 || entry.sold != 0;
 }
 
+/* Validates a new ledger entry against its order's earlier entries, and computes the order's new
+ * totals in entry->account. It does not store the entry. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_entry before;

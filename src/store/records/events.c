@@ -98,6 +98,7 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
     return c;
 }
 
+/* Adds a chart to the store and its digest if `present` is true, and otherwise removes it. */
 void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
 {
     if (present) {
@@ -127,6 +128,8 @@ static size_t body_bytes(const struct body *b)
     return sizeof *b + b->attributes_len + b->ruleset_len + b->currency_len;
 }
 
+/* Allocates a version of an event's settings, which takes a reference to `chart`. It has no seat
+ * state yet. Returns NULL if out of memory. */
 struct body *body_make(struct store *s, struct chart_cell *chart, struct span attributes,
                        struct span ruleset, struct span currency, bool open)
 {
@@ -239,6 +242,8 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     s->sum += ev->hash + ev->seat_sum;
 }
 
+/* Sets the log index of an event's last change and whether it has had an order, and updates the
+ * digest. */
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold)
 {
     s->sum -= event_touch_hash(ev);
@@ -265,6 +270,8 @@ struct event_object *event_make(struct store *s, uint32_t number, struct span id
     return ev;
 }
 
+/* Adds an event to the store and its digest if `present` is true, and otherwise removes it without
+ * freeing it. */
 void event_link(struct store *s, struct event_object *ev, bool present)
 {
     uint32_t n = ev->pub.number;

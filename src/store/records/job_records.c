@@ -297,6 +297,8 @@ bool jobs_find(const struct store *s, const struct job_queue *q, struct span id,
             find_in_state(s, q, JOB_FAILING, id, out) || find_in_state(s, q, JOB_DEAD, id, out));
 }
 
+/* Returns the ID of the waiting or failing job in queue `q` that has this deduplication key, or an
+ * empty span. */
 struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key)
 {
     const struct job job = { .owner = q->owner, .name = q->name, .key = key };

@@ -29,6 +29,8 @@ uint64_t kv_hash(const struct kv_node *n)
     return hash_mix(h, n->node.key.len);
 }
 
+/* Adds a key-value entry to the store and its digest if `present` is true, and otherwise removes it
+ * without freeing it. */
 void kv_link(struct store *s, struct kv_node *n, bool present)
 {
     s->kv_newest = present ? n : NULL;
@@ -50,6 +52,8 @@ void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
     s->kv_newest = to;
 }
 
+/* XORs eight bytes of a stored value with `mask`, in place, and updates the digest. A second call
+ * reverts the change. */
 void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask)
 {
     char *at = n->text + n->node.key.len + offset;

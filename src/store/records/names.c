@@ -67,6 +67,8 @@ uint64_t name_hash(const struct name *n)
     return hash_mix(text_hash(span_make(n->text, n->len)), n->id);
 }
 
+/* Adds an interned name to the store and its digest if `present` is true, and otherwise removes it.
+ * It must be the newest name. */
 void name_link(struct store *s, struct name *n, bool present)
 {
     uint64_t hash = text_hash(span_make(n->text, n->len));

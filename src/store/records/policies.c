@@ -51,6 +51,8 @@ void policy_push(struct store *s, struct policy_object *p, struct policy_object 
     s->sum += p->hash;
 }
 
+/* Undoes policy_push(): removes the newest policy `p`, and restores `evicted` as the oldest unless
+ * it is NULL. */
 void policy_pop(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     s->policies_len--;
@@ -76,6 +78,8 @@ bool store_policy(const struct store *s, uint32_t version, struct policy_record 
 
 /* ---- Cluster records ---- */
 
+/* Allocates a cluster record with copies of its name and value, but does not add it to the store.
+ * Returns NULL if out of memory. */
 struct blob_object *blob_make(struct store *s, struct span name, struct span bytes)
 {
     struct blob_object *b = slab_alloc(&s->slab, sizeof *b + name.len + bytes.len);
@@ -95,6 +99,8 @@ uint64_t blob_hash(const struct blob_object *b)
     return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
 }
 
+/* Adds a cluster record to the store and its digest if `present` is true, and otherwise removes it
+ * without freeing it. */
 void blob_link(struct store *s, struct blob_object *b, bool present)
 {
     if (present) {

@@ -31,6 +31,7 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
  * recovered. */
 #define NUMBER_MASK 0x7fffffffu
 
+/* Converts a result's position in the ring to its nonzero number in the hash table. */
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
 
 /* Converts a result's number in the hash table to its position in the ring. */
@@ -158,6 +159,8 @@ static void remove_from_table(struct store *s, uint64_t at)
     table_remove(&s->result_table, key_hash(r), number_of(at));
 }
 
+/* Adds the request result from result_push() to the store if `present` is true, and otherwise
+ * removes the newest result. */
 void results_link(struct store *s, bool present)
 {
     if (present) {
@@ -175,6 +178,7 @@ void results_drop(struct store *s, uint64_t count)
     }
 }
 
+/* Undoes results_drop() for the last `count` results that it removed. */
 void results_restore(struct store *s, uint64_t count)
 {
     while (count-- > 0) {

@@ -249,6 +249,8 @@ static void sort_orders(struct store_loader *l)
     }
 }
 
+/* Finishes loading a snapshot. It adds the staged events, blocked seats and orders to the store,
+ * and verifies the digest and all invariants. */
 int loader_link(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;

@@ -134,6 +134,8 @@ static void write_order(struct snapshot *n, uint32_t slot)
     }
 }
 
+/* Writes the order in `slot` to the snapshot in progress, unless that has already been done. Call
+ * it before the order changes. */
 void snapshot_before_order(struct store *s, uint32_t slot)
 {
     struct snapshot *n = s->snapshot;
@@ -142,6 +144,8 @@ void snapshot_before_order(struct store *s, uint32_t slot)
     }
 }
 
+/* Writes an event's settings to the snapshot in progress, unless that has already been done. Call
+ * it before they change. */
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -168,6 +172,8 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
     return end < seats;
 }
 
+/* Writes an event's remaining blocked seats to the snapshot in progress. Call it before they
+ * change. */
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -179,6 +185,8 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
     }
 }
 
+/* Writes the key-value entry `old` to the snapshot in progress before it changes, and marks its
+ * replacement `fresh` as too new for that snapshot. Either may be NULL. */
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
@@ -192,6 +200,8 @@ void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fr
     }
 }
 
+/* Returns the position of the oldest request result that the snapshot in progress has not written
+ * yet, or UINT64_MAX if it needs none. */
 uint64_t snapshot_results_keep(const struct store *s)
 {
     return s->snapshot != NULL ? s->snapshot->result : UINT64_MAX;

@@ -35,6 +35,8 @@ struct table_bucket {
 
 #define PAGE_BYTES (sizeof(struct table_bucket) * PAGE_BUCKETS)
 
+/* Returns the bit that represents this hash in a bucket's `marks`, which summarize its overflow
+ * chain. */
 static uint16_t mark_of(uint32_t hash) { return (uint16_t)(1u << (hash >> 28)); }
 
 static struct table_bucket *bucket_at(const struct table *t, uint32_t b)

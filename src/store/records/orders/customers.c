@@ -112,6 +112,8 @@ void customer_unref(struct store *s, struct customer *c)
     slab_free(&s->slab, c, customer_bytes(c->len));
 }
 
+/* Returns the pool number of the counter of a customer's places at an event, or 0 if there is
+ * none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 {
     struct table_search q = table_search(&s->pair_table, pair_key(event, customer));
@@ -133,6 +135,8 @@ static struct customer_use pair_use(const struct store *s, uint32_t event, uint3
     return p != NULL ? (struct customer_use){ p->held, p->booked } : (struct customer_use){ 0, 0 };
 }
 
+/* Adds `places`, which may be negative, to a customer's booked or held count at an event. The
+ * counter is created from reserved memory if needed, and is removed when both counts are 0. */
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places)
 {
     uint32_t n = pair_number(s, event, customer);

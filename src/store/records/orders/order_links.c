@@ -127,6 +127,8 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
+/* Returns the position at which an order with this serial belongs in the event's sorted array of
+ * orders that start at another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
@@ -166,6 +168,8 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
+/* Reserves the memory for adding the order to the lists of its events other than the first. Returns
+ * false if out of memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -191,6 +195,8 @@ bool lists_reserve(struct store *s, const struct order *to)
 
 /* ---- Adding, removing and moving orders ---- */
 
+/* Adds an order to the lists by event, by customer and of all orders. `first` is true for a new
+ * order. Otherwise an undo or replay is restoring it, and it returns to its old positions. */
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
@@ -221,6 +227,8 @@ static uint32_t first_event(const struct order *o)
     return o->places_count > 0 ? o->places[0].event : 0;
 }
 
+/* Moves an order between the lists by customer and by event after its version has changed from
+ * `from` to `to`. */
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to)
 {
     if (from->customer != to->customer) {

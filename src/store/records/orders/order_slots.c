@@ -40,6 +40,8 @@ uint64_t store_order_serial(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->serial : 0;
 }
 
+/* Returns true only on the first call for this store, which tells a search index to discard what it
+ * indexed from an earlier store. */
 bool store_claim_changes(struct store *s)
 {
     bool first = !s->changes_claimed;
@@ -59,6 +61,8 @@ uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
     return 0;
 }
 
+/* Marks an order slot as processed, so that store_next_changed_slot() skips it until it changes
+ * again. */
 void store_acknowledge_slot(struct store *s, uint32_t slot)
 {
     s->changed_slots[slot / 64] &= ~((uint64_t)1 << (slot % 64));

@@ -128,6 +128,7 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     return o;
 }
 
+/* Allocates a slot with the next serial for a new order. Returns 0 if out of memory. */
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
@@ -209,6 +210,9 @@ static void count_order(struct store *s, const struct order *o, uint64_t by)
     }
 }
 
+/* Replaces version `from` of the order in `slot` with `to`, and updates the seats, indexes and
+ * digest. NULL on one side creates or removes the order. `first` is true for a new change, and
+ * false for an undo or a replay. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first)
 {
     struct order_record *r = record_at(s, slot);
@@ -253,6 +257,8 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     count_order(s, to, 1);
 }
 
+/* Replaces an order with a version that differs only in its seat numbers, after its event has
+ * changed charts. The seat states are not touched. */
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to)
 {
     struct order_record *r = record_at(s, slot);
