@@ -100,6 +100,8 @@ int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
     return *apart ? ERR_NOTREADY : 0;
 }
 
+/* Returns the ID of the other voter whose wall clock is closest to the median, or 0 if there is
+ * none. */
 uint64_t clock_best_successor(const struct cluster *c)
 {
     bool apart;

@@ -66,6 +66,8 @@ int feature_check_entry(const struct cluster *c, uint64_t index, const void *dat
     return binary_too_old(level, feature_supported_level(c), what, e);
 }
 
+/* Returns ERR_CONFLICT if a connecting peer's binary is too old for the cluster's feature level,
+ * and otherwise 0. */
 int feature_admit(const struct cluster *c, const struct transport_peer *peer, struct error *e)
 {
     uint32_t level = cluster_feature_level(c);

@@ -103,6 +103,8 @@ bool is_voter(const struct cluster *c, uint64_t node_id)
     return s != NULL && s->role == RAFT_VOTER;
 }
 
+/* Disconnects and frees the peers that are not members, are no longer needed and have been silent
+ * for STRANGER_GONE_MS. */
 void peers_drop_strangers(struct cluster *c)
 {
     for (struct cluster_peer **at = &c->peers; *at != NULL;) {

@@ -61,6 +61,8 @@ void cluster_schedule(struct cluster *c)
     }
 }
 
+/* Pauses the applying of log entries until the next event loop iteration, so that other work can
+ * run. */
 void cluster_yield(struct cluster *c)
 {
     c->core_state->yielding = true;
@@ -138,4 +140,5 @@ bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_proc
     return pending;
 }
 
+/* Lets cluster_fail() report another error, although one has already been reported. */
 void allow_next_failure(struct cluster *c) { c->core_state->failed = false; }

@@ -95,6 +95,8 @@ static bool may_try_transfer(const struct cluster *c)
             now_ms(c) - c->health_state->disk_tried_ms >= (uint64_t)TRY_ELECTIONS * c->election_ms);
 }
 
+/* Transfers leadership if this leader's disk is stalled or stays full, and other nodes can take
+ * over. */
 void disk_run(struct cluster *c)
 {
     if (!cluster_is_leader(c) || is_transferring_to_stop(c)) {

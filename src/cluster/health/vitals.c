@@ -63,6 +63,7 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     }
 }
 
+/* Sends this node's status report and a ping to every connected member, if a report is due. */
 void vitals_tick(struct cluster *c)
 {
     struct health_state *state = c->health_state;
@@ -122,6 +123,7 @@ void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
     p->missed_pings = 0;
 }
 
+/* Returns true if the leader has not responded to this node's last MISSED_PINGS_MAX pings. */
 bool cluster_leader_deaf(struct cluster *c)
 {
     const char *leader = leader_address(c);

@@ -270,6 +270,8 @@ void apply_run(struct cluster *c)
     }
 }
 
+/* Finalizes this node's own batches that committed while it was the leader, so that they are not
+ * undone with the others. */
 void apply_own_committed(struct cluster *c)
 {
     struct log_state *state = c->log_state;

@@ -21,6 +21,8 @@ static void on_due(void *cluster)
     cluster_wake(c);
 }
 
+/* Returns true if committed entries should be applied now. A follower first waits until it has
+ * acknowledged its pending write, and this function schedules the end of that wait. */
 bool apply_is_due(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

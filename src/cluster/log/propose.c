@@ -185,6 +185,9 @@ static int check_can_open(struct cluster *c, struct error *e)
     return 0;
 }
 
+/* Does the leader's work in one pass of the work loop. It checks whether the leader has become
+ * ready, transfers leadership if its clock is wrong, and calls the `ready` callback when a batch
+ * can be opened. */
 void propose_run(struct cluster *c)
 {
     if (!cluster_is_leader(c)) {

@@ -124,6 +124,8 @@ static void compare_digests(struct cluster *c, uint64_t index)
     }
 }
 
+/* Pauses applying at the entry `index`, which does not match this node's state, and asks the other
+ * members for their digests. */
 void mismatch_begin(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;
@@ -179,6 +181,7 @@ uint64_t digest_newest(const struct cluster *c) { return c->log_state->newest_di
 
 uint64_t mismatch_index(const struct cluster *c) { return c->log_state->mismatch_index; }
 
+/* Resumes applying entries after a digest mismatch, because a snapshot has replaced the state. */
 void mismatch_end(struct cluster *c) { c->log_state->mismatch_index = 0; }
 
 const char *quarantine_text(const struct cluster *c) { return c->log_state->quarantine_text; }

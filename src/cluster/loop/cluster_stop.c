@@ -55,6 +55,8 @@ static void on_journal_closed(void *arg)
     stop_finish(c);
 }
 
+/* Performs the next step of a shutdown once the previous one has finished: closing the journal, and
+ * then freeing the cluster. */
 void stop_finish(struct cluster *c)
 {
     if (!is_stopping(c) || c->transport != NULL || has_deferred_callbacks(c)) {

@@ -438,6 +438,8 @@ void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct 
     }
 }
 
+/* Handles a request to join the cluster that the first listed node is creating. Unless this node
+ * has already agreed to join a different one, it stores its agreement durably and confirms it. */
 void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     struct members_state *state = c->members_state;
@@ -475,6 +477,7 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
     peer_send(c, p, &b);
 }
 
+/* Records that a peer has agreed to join the cluster that this node is creating. */
 void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     if (!has_cluster(c) && c->members_state->bootstrap == BOOTSTRAP_ASK &&
@@ -534,6 +537,7 @@ void bootstrap_tick(struct cluster *c)
     }
 }
 
+/* Marks bootstrapping as finished, for a node that already belongs to a cluster at startup. */
 void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP_DONE; }
 
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)

@@ -39,6 +39,7 @@ static void report_not_started(struct cluster_change_state *st, const char *text
     (void)snprintf(st->hint, sizeof st->hint, "start the node at that address");
 }
 
+/* Returns true if the monotonic time `at_ms` is set and less than FRESH_MS ago. */
 static bool is_fresh(const struct cluster *c, uint64_t at_ms)
 {
     return at_ms != 0 && now_ms(c) - at_ms < FRESH_MS;

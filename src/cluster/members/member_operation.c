@@ -34,6 +34,8 @@
 #include "cluster/members/members_state.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
+/* Returns the cluster time in ms: the wall clock or the time of the newest log entry, whichever is
+ * later. */
 uint64_t member_time(const struct cluster *c)
 {
     uint64_t wall = c->env->ops->wall_ms(c->env), newest = store_time_ms(c->store);
@@ -290,6 +292,7 @@ static bool transfer_if_draining(struct cluster *c)
     return true;
 }
 
+/* Makes the next member_run() check the running membership change again. */
 void member_recheck(struct cluster *c) { c->members_state->due = true; }
 
 void member_run(struct cluster *c)

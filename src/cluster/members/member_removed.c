@@ -68,6 +68,8 @@ void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_
     (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
+/* Acts on a peer's notice that this node was removed, once no leader has contacted it for half an
+ * election timeout. */
 void removed_tick(struct cluster *c)
 {
     struct members_state *state = c->members_state;
@@ -81,6 +83,8 @@ void removed_tick(struct cluster *c)
     }
 }
 
+/* Marks this node as removed from the cluster, so that it stops serving requests, and reports that
+ * to the operator. `by` is the address of the peer that sent the notice, or "". */
 void removed_enter(struct cluster *c, const char *by)
 {
     if (is_removed(c)) {

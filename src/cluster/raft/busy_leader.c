@@ -13,6 +13,8 @@
 #include "cluster/core/peers.h"
 #include "cluster/raft/raft_state.h"
 
+/* Tells the followers that this node is still the leader if a heartbeat is overdue, so that they
+ * start no election while its event loop is blocked. */
 void cluster_still_busy(struct cluster *c)
 {
     if (!raft_is_running(c) || !cluster_is_leader(c)) {
@@ -37,6 +39,8 @@ void cluster_still_busy(struct cluster *c)
     }
 }
 
+/* Restarts this follower's election timer after its leader has reported that it is alive but
+ * busy. */
 void busy_leader_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t term)
 {
     if (raft_is_running(c) && c->raft.state == RAFT_FOLLOWER && c->raft.current_term == term &&

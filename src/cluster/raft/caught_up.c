@@ -8,6 +8,8 @@
 
 #include "cluster/raft/raft_state.h"
 
+/* Records the commit index that the leader of `term` has announced, to track how current this
+ * node's state is. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
 {
     struct driver_state *state = c->driver_state;
@@ -21,6 +23,8 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
+/* Checks whether this node's log has the leader's announced commit index as an entry of the
+ * leader's own term. If so, the node may serve local reads once it has applied that index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -31,6 +35,8 @@ void caught_up_recheck(struct cluster *c)
     }
 }
 
+/* Records that this node's state is current, because it is the leader and has applied its whole
+ * log. */
 void caught_up_as_leader(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;

@@ -50,6 +50,8 @@ void notice_close(struct cluster *c)
     }
 }
 
+/* Schedules a message that tells the followers the leader's new commit index, unless one is already
+ * scheduled. */
 void commit_advanced(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;

@@ -163,6 +163,8 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
 }
 
+/* Records when a follower last made progress, to rank the followers by speed. `index` is the last
+ * entry that it reports as stored. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
 {
     if (index > match_index(c, p)) {
@@ -170,6 +172,8 @@ void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
     }
 }
 
+/* Sends a follower its held-back entries, and stops delaying its entries for CLIENTS_MS, because it
+ * has clients that are waiting for them. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
 {
     p->pace.clients_until_ms = now_ms(c) + CLIENTS_MS;

@@ -118,4 +118,6 @@ uint64_t appends_oldest(const struct cluster *c)
 
 uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstored_bytes; }
 
+/* Prevents the pending journal appends from being reported to libraft, because its log has been
+ * discarded. */
 void appends_invalidate(struct cluster *c) { cut_appends(c, 0); }

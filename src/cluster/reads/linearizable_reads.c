@@ -59,6 +59,8 @@ static bool round_has_majority(const struct cluster *c)
     return n > voters_count(c) / 2;
 }
 
+/* Responds to the leader's request to confirm its leadership for linearizable reads, if this node
+ * is in the same term. */
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (!raft_is_running(c) || term != c->raft.current_term) {
@@ -69,6 +71,8 @@ void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, ui
     peer_send(c, p, &b);
 }
 
+/* Records that a peer has confirmed this node's leadership in the given round of linearizable
+ * reads. */
 void reads_on_echo(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (cluster_is_leader(c) && term == c->raft.current_term && round <= c->reads_state->round &&

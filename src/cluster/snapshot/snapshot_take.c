@@ -314,6 +314,8 @@ bool snapshot_is_damaged(const struct cluster *c)
            c->snapshot_state->damaged_index == c->log.snapshot_index;
 }
 
+/* Handles an error from reading the snapshot at `index`. Returns true if the file is damaged or
+ * missing, in which case the newest snapshot is rewritten, and false for a temporary error. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e)
 {
     if (status != ERR_CORRUPT && status != ERR_IO && status != ERR_NOTFOUND) {

@@ -150,6 +150,7 @@ int message_encode(const struct raft_message *m, struct buf *out)
 
 /* ---- Checks ------------------------------------------------------------------------- */
 
+/* Returns true if a Raft term from a peer is in the valid range. */
 static bool term_ok(uint64_t term) { return term >= 1 && term <= MESSAGE_TERM_MAX; }
 static bool index_ok(uint64_t index) { return index <= MESSAGE_TERM_MAX; }
 
@@ -494,6 +495,8 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
     return true;
 }
 
+/* Frees the parts of a message that libraft does not take over. Call it after raft_step() has
+ * processed the message. */
 void message_consumed(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES) {
@@ -503,6 +506,7 @@ void message_consumed(struct raft_message *m)
     }
 }
 
+/* Frees everything that a decoded message owns, for a message that is not passed to raft_step(). */
 void message_release(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0) {
