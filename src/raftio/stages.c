@@ -88,6 +88,8 @@ static void begin_measurement(struct stage_clock *c, uint64_t slept_ns)
     stages_measured = true;
 }
 
+/* Updates the profiler once per event loop iteration, and starts or ends a requested measurement.
+ * `slept_ns` is the loop's total idle time so far. */
 void stages_turn(uint64_t slept_ns)
 {
     struct stage_clock *c = &stage_clock;

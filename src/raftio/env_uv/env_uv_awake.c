@@ -43,6 +43,8 @@ void env_uv_awake_close(struct env_uv *u)
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }
 
+/* Makes the event loop poll instead of sleeping until the monotonic time `until_ns`, unless polling
+ * is suspended. */
 void env_uv_stay_awake(struct env *env, uint64_t until_ns)
 {
     struct env_uv_awake *a = &((struct env_uv *)env)->awake;
@@ -51,6 +53,8 @@ void env_uv_stay_awake(struct env *env, uint64_t until_ns)
     }
 }
 
+/* Suspends busy polling for a while if a sched_yield() from `from_ns` to `to_ns` was slow, which
+ * shows that other threads need the CPU. */
 void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns)
 {
     if (to_ns - from_ns > CONTENDED_NS) {
@@ -64,6 +68,8 @@ void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_
  * active. */
 static void on_idle(uv_idle_t *idle) { (void)idle; }
 
+/* Starts or stops busy polling just before the event loop would sleep. While polling, it yields the
+ * CPU to other threads. */
 void env_uv_awake_before_sleep(struct env_uv *u)
 {
     struct env_uv_awake *a = &u->awake;

@@ -107,6 +107,8 @@ uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
     return interpolate(400000, 1600000, load_permille);
 }
 
+/* Makes a background job sleep briefly if it has worked long enough. The busier the node is, the
+ * longer it sleeps. */
 void env_uv_rest(struct env *env, struct env_job *job)
 {
     struct env_uv_background *b = job->naps;

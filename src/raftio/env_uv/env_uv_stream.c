@@ -255,6 +255,8 @@ static int send_queue(struct env_stream *s)
     return 0;
 }
 
+/* Sends as much of a stream's queued output as the socket accepts now, instead of at the end of the
+ * event loop iteration. */
 void env_uv_stream_push(struct env_stream *s)
 {
     if (s->is_dirty) {
@@ -321,6 +323,7 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
 
 /* ---- Flushing at the end of an iteration ---- */
 
+/* Returns true if any stream has output to send at the end of this event loop iteration. */
 bool env_uv_is_dirty(const struct env_uv *u)
 {
     return u->dirty[true].first != NULL || u->dirty[false].first != NULL;
@@ -367,6 +370,8 @@ int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out)
     return 0;
 }
 
+/* Wraps the accepted socket `fd` in a stream, which then owns it. After an error, the caller still
+ * owns it. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e)
 {
     int rc = env_uv_stream_new((struct env_uv *)env, fd, out);

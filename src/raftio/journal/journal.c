@@ -41,6 +41,7 @@
  * because waking from sleep would add a tenth to their latency. */
 #define QUICK_WRITE_US  400
 
+/* Schedules journal_pump() for the end of this event loop iteration. */
 static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump); }
 
 /* ---- Fatal errors ---- */
@@ -234,6 +235,7 @@ static void write_done(struct env_job *job)
     journal_continue_close(j);
 }
 
+/* The `run` callback of a job that only reports an error through its `done` callback. */
 static void run_nothing(struct env_job *job) { (void)job; }
 
 /* Completes a batch that was written as a single direct write. */
@@ -337,6 +339,8 @@ static void start_write(struct journal *j, bool direct)
     }
 }
 
+/* Starts writing the next batch of queued operations, unless a write is running. After a fatal
+ * error, it fails them instead. */
 void journal_pump(struct journal *j)
 {
     bool direct;

@@ -134,6 +134,8 @@ static void spare_done(struct env_job *job)
     journal_continue_close(j);
 }
 
+/* Starts creating the next log segment in the background, with a size of at least `bytes`, unless a
+ * large enough one exists or creation must wait. */
 void journal_request_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;

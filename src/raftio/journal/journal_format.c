@@ -59,6 +59,7 @@ static void frame_begin(uint8_t *out, size_t len, const char magic[8])
     put32(out + 8, JOURNAL_VERSION);
 }
 
+/* Writes the checksum of a header or slot of `len` bytes into its last 8 bytes. */
 static void frame_end(uint8_t *out, size_t len) { put64(out + len - 8, hash64(out, len - 8)); }
 
 /* Checks the magic number, version and checksum of a header or slot of `len` bytes, of which `have`

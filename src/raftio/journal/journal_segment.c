@@ -135,6 +135,8 @@ int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e
     return w->direct == NULL || w->range.failed ? no_memory(e) : 0;
 }
 
+/* Returns true if a batch of `bytes` bytes is small enough for a single direct write, and fits into
+ * the current segment. */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes)
 {
     return bytes > 0 && bytes <= LOG_DIRECT_BYTES &&
@@ -142,6 +144,8 @@ bool log_is_direct(const struct log_writer *w, uint64_t bytes)
            round_up_to_block(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
 }
 
+/* Describes the write of the buffered log records in *out, as whole blocks in aligned memory. The
+ * caller performs it, and then calls log_written(). */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
 {
     if (w->range.failed) {
@@ -156,6 +160,8 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
     return 0;
 }
 
+/* Records that the buffered log records are on disk. It keeps the bytes of the last, partial block,
+ * because the next write rewrites that block. */
 void log_written(struct log_writer *w)
 {
     uint8_t last[ENV_BLOCK_BYTES];

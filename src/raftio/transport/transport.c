@@ -518,6 +518,7 @@ bool transport_send(struct transport *t, const char *address, enum transport_cha
     return conn_send(l->conn, ch, b);
 }
 
+/* Sends the frames queued for `address` now, instead of at the end of the event loop iteration. */
 void transport_push(struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);

@@ -97,6 +97,8 @@ void conn_close(struct peer_conn *c)
     }
 }
 
+/* Closes the connection and reports why through the `down` hook, unless it is already closing.
+ * `from_peer` is true if the peer sent the reason. */
 void conn_end(struct peer_conn *c, enum conn_fault fault, bool from_peer, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -122,6 +124,8 @@ void conn_out_of_memory(struct peer_conn *c)
     conn_fail(c, FAULT_LOST, ERR_NOMEM, "out of memory for the connection");
 }
 
+/* Reports a rejected connection as down, but keeps it open until the peer closes it or LINGER_MS
+ * pass, so that the peer can read the reason. */
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -213,6 +217,7 @@ void conn_reject(struct peer_conn *c, const struct error *why)
     }
 }
 
+/* Marks the connection as established after the handshake, and calls the `up` hook. */
 void conn_set_up(struct peer_conn *c)
 {
     conn_set_state(c, CONN_UP);
