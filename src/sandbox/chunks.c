@@ -44,7 +44,9 @@ static int chunks_globals(lua_State *L)
     return 1;
 }
 
-/* Calls upvalue 1, and returns or raises its result as described for raising() in chunks.h. */
+/* Calls the function in upvalue 1, which returns ok, value and an optional flag. Returns the value
+ * if ok is true, and otherwise raises it as an error. If the flag is true, the error is prefixed
+ * with the caller's file and line. */
 static int call_and_raise(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));

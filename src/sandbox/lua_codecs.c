@@ -72,7 +72,8 @@ static int codec_text(lua_State *L)
         L, &text, !text.failed && text_decode(&text, "the text", TEXT_REFUSE_LEGACY, &e) == 0);
 }
 
-/* Returns argument 1 as utf8proc maps it with `options`, or unchanged if it is invalid or long. */
+/* Returns argument 1 to Lua, normalized by utf8proc with `options`. Text that is invalid UTF-8 or
+ * longer than UNICODE_TEXT_BYTES_MAX is returned unchanged. */
 static int map_unicode(lua_State *L, utf8proc_option_t options)
 {
     utf8proc_int32_t points[4 * UNICODE_TEXT_BYTES_MAX + 1];
@@ -242,8 +243,8 @@ static void xml_feed(struct xml_scanner *s, struct span document)
     reader_init(&s->unread, buf_span(&s->events).data, s->events.len);
 }
 
-/* Pushes the next buffered name without its namespace prefix. Namespace declarations keep theirs,
- * so that xmlns:r does not hide an attribute named r. [-0, +1] */
+/* Pushes the next queued XML tag or attribute name without its namespace prefix. A name such as
+ * xmlns:r keeps its prefix, so that it does not overwrite an attribute named r. [-0, +1] */
 static void push_name(lua_State *L, struct xml_scanner *s)
 {
     struct span name = reader_bytes(&s->unread);

@@ -142,7 +142,8 @@ static EVP_PKEY *read_key(struct span pem, bool private_key)
     return key;
 }
 
-/* Returns the hash to sign with. Ed25519 has its own, so it gets none. */
+/* Returns the hash function to use for signatures with this key: SHA-256, or NULL for Ed25519,
+ * which has a built-in hash. */
 static const EVP_MD *hash_for(const EVP_PKEY *key)
 {
     return EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();

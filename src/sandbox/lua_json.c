@@ -27,7 +27,7 @@ static const char scan_name[] = "usher.json.scan";
 
 /* ---- Lists --------------------------------------------------------------- */
 
-/* [-0, +1] */
+/* Pushes the metatable that marks a table as a JSON list, and creates it on first use. [-0, +1] */
 static void push_list_mark(lua_State *L)
 {
     if (lua_rawgetp(L, LUA_REGISTRYINDEX, &list_key) == LUA_TTABLE) {
@@ -159,7 +159,9 @@ static void format_float(const struct encoder *c, double v, char text[FLOAT_TEXT
     }
 }
 
-/* json.encode writes 6.0 so that it stays a float. cjson writes 6. */
+/* Appends a number as JSON. json.encode writes an integral float as 6.0, so that it is decoded as a
+ * float again, whereas cjson writes 6. NaN and infinity raise an error unless the cjson settings
+ * allow them. */
 static void put_float(struct encoder *c, double v, const struct frame *at)
 {
     char text[FLOAT_TEXT_BYTES];
@@ -268,7 +270,8 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
     lua_pop(L, 1);
 }
 
-/* [-0, +1] Pushes the object key for the table key at `index`. lua-cjson allows numbers. */
+/* Pushes the table key at `index` as a string for use as a JSON object key. Numbers are converted,
+ * as in lua-cjson, and other types raise an error. [-0, +1] */
 static void push_string_key(struct encoder *c, int index, const struct frame *at)
 {
     lua_State *L = c->L;
@@ -421,7 +424,8 @@ static int scan_gc(lua_State *L)
     return 0;
 }
 
-/* [-0, +1] */
+/* Pushes a JSON scanner for `text` as a userdata, so that the garbage collector frees it even after
+ * an error, and returns it. [-0, +1] */
 static struct json_scan *push_scan(lua_State *L, struct span text)
 {
     struct json_scan *s = lua_newuserdatauv(L, sizeof *s, 0);
@@ -434,7 +438,8 @@ static struct json_scan *push_scan(lua_State *L, struct span text)
     return s;
 }
 
-/* [-0, +1] Pushes a scalar. With `nulls`, a null becomes a NULL light userdata, as in lua-cjson. */
+/* Pushes the scalar JSON value that the scanner has just read. A null becomes nil or, if `nulls` is
+ * true, a NULL light userdata, as in lua-cjson. [-0, +1] */
 static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token token, bool nulls)
 {
     switch (token) {
@@ -479,7 +484,9 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
     }
 }
 
-/* [-0, +1] Returns false if the text is invalid, and may then leave partial values on the stack. */
+/* Decodes the scanner's whole text and pushes the value. If `nulls` is true, null becomes a NULL
+ * light userdata instead of nil. Returns false if the text is invalid, and may then leave partial
+ * values on the stack. [-0, +1] */
 static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
 {
     lua_Integer next[JSON_DEPTH_MAX + 1] = { 0 };
@@ -510,7 +517,8 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
     }
 }
 
-/* [-0, +1] Pushes the value and returns true, or pushes an error message and returns false. */
+/* Decodes JSON text. Pushes the value and returns true, or pushes an error message and returns
+ * false. If `nulls` is true, null becomes a NULL light userdata instead of nil. [-0, +1] */
 static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
     luaL_checkstack(L, 3 * JSON_DEPTH_MAX + 10, "JSON");
@@ -574,7 +582,8 @@ static bool field_is(lua_State *L, int index, const char *name, const char *text
     return same;
 }
 
-/* Returns false if the value at `index` is not the settings table of a `cjson` instance. */
+/* Reads the settings table of a `cjson` instance at `index` into `out`. Returns false if the value
+ * is not such a table. */
 static bool read_settings(lua_State *L, int index, struct cjson_settings *out)
 {
     if (!lua_istable(L, index) || !field_is(L, index, "dialect", "cjson")) {

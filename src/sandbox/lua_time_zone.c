@@ -24,7 +24,7 @@ static int push_error(lua_State *L, const struct error *e)
     return 4;
 }
 
-/* check(zone) -> true */
+/* Implements check(zone), which returns true if the time zone exists and can be loaded. */
 static int zone_check(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -37,7 +37,8 @@ static int zone_check(lua_State *L)
     return 1;
 }
 
-/* offset(zone, utc_s) -> offset_s */
+/* Implements offset(zone, utc_s), which returns the zone's offset from UTC at that time, in
+ * seconds. */
 static int zone_offset(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -54,7 +55,8 @@ static int zone_offset(lua_State *L)
     return 1;
 }
 
-/* utc(zone, local_s) -> utc_s, skipped */
+/* Implements utc(zone, local_s), which converts a local time to UTC. It also returns true if a
+ * clock change skips that local time. */
 static int zone_utc(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -72,7 +74,8 @@ static int zone_utc(lua_State *L)
     return 2;
 }
 
-/* parse(text, zone | nil) -> { ms, is_local, skipped, zone } */
+/* Implements parse(text[, zone]), which parses a date and time and returns the table { ms,
+ * is_local, skipped, zone }. */
 static int zone_parse(lua_State *L)
 {
     struct span zone = lua_isnoneornil(L, 2) ? SPAN_EMPTY : check_span(L, 2);
@@ -103,7 +106,8 @@ static int push_buffer(lua_State *L)
     return 1;
 }
 
-/* rules() -> a line "NAME RULE" for each zone */
+/* Implements rules(), which returns a line "NAME RULE" for each time zone, where RULE is its POSIX
+ * TZ string. */
 static int zone_rules(lua_State *L)
 {
     struct buf text = BUF_INIT;

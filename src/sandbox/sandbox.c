@@ -53,8 +53,9 @@ static uint64_t monotonic_ns(void)
 /* The interval between calls of sb->busy, which is well below the shortest heartbeat interval. */
 #define BUSY_NS              2000000
 
-/* Memory use counts as high above 1/HIGH_MEMORY_DIVISOR of the limit. The threshold is low so that
- * a string that keeps doubling passes it in time to be noticed. */
+/* Memory use counts as high above 1/HIGH_MEMORY_DIVISOR of the limit, and the script's location is
+ * then recorded for a later out-of-memory error. The threshold is low so that a budget check still
+ * runs before a string that keeps doubling reaches the limit. */
 #define HIGH_MEMORY_DIVISOR 32
 /* C code that runs without the hook checks the clock after charging this many instructions. */
 #define CHARGES_PER_CHECK   50000
@@ -102,9 +103,9 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
     lua_sethook(L, budget_hook, LUA_MASKCOUNT, quantum);
 }
 
-/* Lua allows setting a hook at any time, even from a signal handler. This never lengthens the
- * interval, because a script that allocates and frees long strings could then postpone the hook
- * forever. */
+/* Makes the budget hook run more often if sb->quantum has decreased. Lua allows setting a hook at
+ * any time, even from a signal handler. This never lengthens the interval, because a script that
+ * allocates and frees long strings could then postpone the hook forever. */
 void sandbox_shorten_interval(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
@@ -112,6 +113,7 @@ void sandbox_shorten_interval(struct sandbox *sb)
     }
 }
 
+/* Makes the budget hook run at the next instruction of the running script. */
 void sandbox_check_soon(struct sandbox *sb)
 {
     if (sb->running != NULL) {
@@ -183,6 +185,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
     luaL_error(L, "over budget");
 }
 
+/* Starts a run of the coroutine `co` with a budget of `budget` instructions, and installs the hook
+ * that enforces it. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
 {
     sb->spent = sb->spent_at_check = 0;
@@ -196,6 +200,7 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
     arm_hook(sb, co, next_interval(sb));
 }
 
+/* Removes the budget hook from the coroutine after its run. */
 void sandbox_disarm(lua_State *co)
 {
     sandbox_of(co)->running = NULL;
@@ -339,6 +344,7 @@ static int locked_table_pairs(lua_State *L)
     return sandbox_pairs(L);
 }
 
+/* Replaces the table on top of the stack with a read-only view of it. */
 void sandbox_lock(lua_State *L)
 {
     lua_newtable(L);          /* Stack: table, view. */
@@ -528,6 +534,7 @@ static int reject_undefined_global(lua_State *L)
     return luaL_error(L, "there is no global '%s'", name);
 }
 
+/* Makes reading an undefined global raise an error. */
 void sandbox_strict(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);

@@ -27,8 +27,10 @@
 
 struct sandbox_pool;
 
-#define SANDBOX_EXACT_MAX     20000 /* Counting this many one by one takes a few milliseconds. */
-#define SANDBOX_QUANTUM       1000  /* The most instructions between two budget checks. */
+/* The limit for `counts_exactly`. Counting this many instructions one by one takes a few
+ * milliseconds. */
+#define SANDBOX_EXACT_MAX     20000
+#define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
 /* The number of size classes for large blocks: the powers of two from 64 KiB to
  * SANDBOX_BLOCK_BYTES_MAX. */

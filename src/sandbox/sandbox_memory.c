@@ -102,9 +102,9 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* Shrinks a block without allocating, so that P2 holds when memory has run out. The tail of a small
- * block goes to a free list. A large block becomes a pool chunk that contains the shrunken
- * block. */
+/* Shrinks a block when no memory is left for a new one, because Lua requires that shrinking never
+ * fails (P2). The tail of a small block goes to a free list. A large block becomes a pool chunk
+ * that contains the shrunken block. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;

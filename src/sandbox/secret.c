@@ -64,6 +64,8 @@ static void make_secret(lua_State *L)
     lua_setiuservalue(L, -2, SECRET_BYTES);
 }
 
+/* Replaces the string on top of the stack with a secret that has the same name as the secret at
+ * index `origin`. */
 void secret_derive(lua_State *L, int origin)
 {
     lua_getiuservalue(L, origin, SECRET_NAME);

@@ -2,8 +2,8 @@
  * usher.crypto, http and mail, and can concatenate it, which gives another secret. Printing it
  * shows only its name, and encoding it as JSON fails.
  *
- * This keeps secrets out of logs, errors and stored data by accident. It does not stop code that
- * is allowed to send requests from sending the secret. */
+ * This prevents secrets from accidentally appearing in logs, errors and stored data. It does not
+ * stop code that is allowed to send requests from sending the secret. */
 #ifndef USHER_SANDBOX_SECRET_H
 #define USHER_SANDBOX_SECRET_H
 
