@@ -1,17 +1,20 @@
-/* See answer_facts.h. */
+/* Encodes and decodes the details that accompany a response inside a node, and extracts suggested
+ * seats from error hints. See answer_facts.h. */
 #include "command/answer_facts.h"
 
 #include <ctype.h>
 
 #include "base/json.h"
 
+/* Records the length of the `,"index":N}` at the end of a JSON response of `json_len` bytes, unless
+ * the index is its only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 {
     size_t bytes = sizeof ",\"index\":0}" - 1;
     for (; index >= 10; index /= 10) {
         bytes++;
     }
-    if (json_len > bytes) { /* otherwise the index is the only member */
+    if (json_len > bytes) { /* Otherwise the index is the only member, and has no comma. */
         facts_put_number(facts, FACT_INDEX_BYTES, bytes);
     }
 }
@@ -46,7 +49,7 @@ struct answer_facts facts_read(struct span encoded)
         case FACT_INDEX: f.index = number; break;
         case FACT_MESSAGE: f.message = text; break;
         case FACT_REASON: f.reason = number; break;
-        default: break; /* from a later version */
+        default: break; /* Skip a tag from a later version. */
         }
     }
     return f;
@@ -61,7 +64,8 @@ static const struct {
 
 const char *offer_field_name(enum offer_kind kind) { return offers[kind].field; }
 
-/* Returns the position after `form`, or NULL. "impossible: " is not the form "possible: ". */
+/* Returns the position just after the first occurrence of `form` in `hint`, or NULL. It must start
+ * at a word boundary, so "impossible: " does not match "possible: ". */
 static const char *find_form(struct span hint, const char *form)
 {
     size_t len = strlen(form);
@@ -74,6 +78,8 @@ static const char *find_form(struct span hint, const char *form)
     return NULL;
 }
 
+/* If `hint` suggests seats in the form for `kind`, such as "possible: G2", appends them to `fields`
+ * as a JSON member and returns true. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint)
 {
     const char *p = find_form(hint, offers[kind].form);

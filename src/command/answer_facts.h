@@ -30,20 +30,23 @@ enum fact_order_state { FACT_ORDER_OTHER, FACT_ORDER_HELD, FACT_ORDER_BOOKED };
 
 /* The decoded facts. A missing one is 0 or empty. Spans point into the encoded bytes. */
 struct answer_facts {
-    uint64_t index_bytes; /* the JSON ends with `,"index":N}`, which has this length */
-    struct span next;     /* the response is a partial list; this command line continues it */
+    uint64_t index_bytes; /* The length of the `,"index":N}` at the end of the JSON. */
+    struct span next; /* If the response is a partial list, the command line for the next page. */
 
     /* The response is an order if `order`, its ID, is not empty. */
     struct span order, customer;
     uint64_t order_state; /* enum fact_order_state */
-    uint64_t expires_ms;  /* since 1970; 0: never */
-    uint64_t seats;       /* including places in areas */
+    uint64_t expires_ms;  /* In ms since 1970, or 0 if the order does not expire. */
+    uint64_t seats;       /* The number of seats, including places in standing areas. */
 
     struct span rule; /* the rule that rejected the request */
     uint64_t
-        offer_bytes; /* length of `free_nearby` and `possible`, which start an error's fields */
+        /* The length of the members `free_nearby` and `possible`, which come first in an error's
+         * fields. */
+        offer_bytes;
 
-    /* Only between nodes: the parts of struct answer that the released frame cannot carry. */
+    /* These are used only between nodes, for the parts of struct answer that the frame format of
+     * older versions cannot carry. */
     struct span fields, message;
     uint64_t index, reason;
 };
@@ -66,12 +69,13 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 /* Decodes facts. If the bytes are malformed, it returns the facts that precede the damage. */
 struct answer_facts facts_read(struct span encoded);
 
-/* An error can offer other seats in the fields `free_nearby` and `possible`. Users' policies and
- * scripts do so through the hint, in the documented forms "free nearby: C3 C4" and "possible: G2".
- */
+/* An error can suggest other seats in its fields `free_nearby` and `possible`. Users' policies and
+ * scripts set these fields by writing a hint in the documented form "free nearby: C3 C4" or
+ * "possible: G2". */
 enum offer_kind { OFFER_FREE_NEARBY, OFFER_POSSIBLE, OFFER_KINDS };
 const char *offer_field_name(enum offer_kind kind);
-/* Appends the JSON member for `kind` if `hint` has its form, and returns whether it did. */
+/* If `hint` lists seats in the form for `kind`, such as "possible: G2", appends them to `fields` as
+ * a JSON member and returns true. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint);
 
 #endif

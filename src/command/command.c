@@ -37,7 +37,8 @@ const char *arg_type_name(int type)
 {
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
-/* Help, prompts and completion use these texts if an argument has no help of its own. */
+/* Returns the default help text for an argument type, or NULL. Help, prompts and completion use it
+ * if an argument has no help of its own. */
 const char *arg_type_help(int type)
 {
     switch (type) {
@@ -249,6 +250,8 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
+/* Returns true if built-in commands from version `since` were first released without a `guest`
+ * declaration, so that their copies in stored policies inherit the current one. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
@@ -259,8 +262,9 @@ static bool is_named(const struct arg_def *arg, const char *name)
     return name != NULL && strcmp(arg->name, name) == 0;
 }
 
-/* The parsed values are checked, and not the names in the request, because leaving out a positional
- * argument shifts the later ones into other positions. */
+/* Checks that a shop guest may make the call `c` with these arguments. It checks the parsed values
+ * and not the names in the request, because leaving out a positional argument shifts the later ones
+ * into other positions. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
     const struct guest_def *guest = c->def->guest;

@@ -56,8 +56,9 @@ struct arg_def {
     bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
 };
 
-/* What guests of the shop may do with a command; see docs/guides/guests.md. Arguments are named,
- * lists are NULL-terminated, and every pointer except `args` may be NULL. */
+/* What guests of the shop may do with a command; see docs/guides/guests.md. Arguments are
+ * identified by their names, lists are NULL-terminated, and every pointer except `args` may be
+ * NULL. */
 struct guest_def {
     char *route;       /* The path after /shop/, or NULL if only a fixed route runs the command. */
     char **args;       /* The arguments that a guest may pass. */
@@ -70,7 +71,7 @@ struct guest_def {
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
     bool has_form;     /* The shop shows a form for the command. */
-    char **statuses;   /* A list shows only the rows with these statuses. */
+    char **statuses; /* If the response is a list, guests see only the rows with these statuses. */
     char **public_fields; /* The fields of an order that other guests may see. */
 };
 
@@ -100,9 +101,11 @@ bool command_option_reserved(struct span name);
 
 /* The registry maps names and aliases to definitions. A definition replaces an earlier one with the
  * same name and kind. registry_add() returns ERR_CONFLICT if the name belongs to a command of the
- * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid. A
- * built-in command that was added after the first release never conflicts: the user's command hides
- * it. Neither does a plugin's command, which hides only built-in commands since 0.3.0. */
+ * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid.
+ *
+ * Two kinds of command never conflict. A built-in command that was added after the first release is
+ * hidden by a user's command with the same name. A plugin's command hides only built-in commands
+ * from version 0.3.0 or later, and is hidden by all others. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
@@ -113,16 +116,19 @@ void registry_remove_kind(struct registry *r, int kind);
 #define COMMAND_QUALIFIER "usher:"
 /* Returns the command with this name, alias or qualified name, ignoring case, or NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* Like registry_find(), but returns NULL for a built-in command that a user's command may hide. */
+/* Like registry_find(), but returns only a command whose name no other command can take: a user's
+ * command, or a built-in command of the first release. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
-/* For "did you mean"; may be NULL. */
+/* Returns the command name or alias that is most similar to `name`, for a "did you mean" hint, or
+ * NULL. */
 const char *registry_nearest(const struct registry *r, struct span name);
 /* These two list the visible commands, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
-/* Returns whether `word` is `--request` or `--request=ID`. The caller must stop at `--`. */
+/* Returns whether `word` is `--request` or `--request=ID`. The caller must not check arguments
+ * after `--`, because they are not options. */
 bool command_names_request(struct span word);
 /* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...". */
 void command_usage(const struct command_def *def, struct buf *out);
@@ -184,8 +190,9 @@ const struct call_value *call_value(const struct call *c, const char *name);
 
 /* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
-/* Returns whether a built-in command from the version `since` was released without its `guest`
- * declaration. Stored policies may contain copies of such a command, which inherit it. */
+/* Returns true if a built-in command that was introduced in version `since` was first released
+ * without a `guest` declaration. A stored policy may contain a copy of such a command, and that
+ * copy inherits the built-in command's current declaration. */
 bool guest_declaration_is_inherited(const char *since);
 /* Checks a guest's call against the command's `guest` declaration, except for the ownership of the
  * order. `customer` is the guest's customer ID, or "" to accept any. Returns ERR_NOPERM if guests

@@ -290,8 +290,10 @@ static const struct arg_def *find_arg(const struct command_def *def, const char 
     return NULL;
 }
 
-/* Raises an error unless `name`, the value of guest.KEY, is NULL or names a single argument of this
- * type. Guests pass their order themselves, but must not pass the values that the shop supplies. */
+/* Validates guest.customer, guest.order or guest.contact. `key` is which of them, and `name` is its
+ * value, which may be NULL. Raises an error unless it names a non-repeating argument of this type.
+ * The order argument must be listed in guest.args, and the other two must not be, because the shop
+ * supplies their values. */
 static void check_special_arg(lua_State *L, const struct command_def *def, const char *key,
                               const char *name, int type)
 {
@@ -380,7 +382,8 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
     lua_pop(L, 1);
 }
 
-/* Validates `guest.form`, which stays in Lua for lua/engine/guests.lua. */
+/* Validates the `form` table of a command's `guest` declaration, which is at stack index `guest`.
+ * The form is not copied, because lua/engine/guests.lua reads it from the Lua table. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
     static const char *const keys[] = { "title",  "text", "button",  "done",
@@ -428,8 +431,9 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
     lua_pop(L, 1);
 }
 
-/* Reads the `guest` declaration at index `t`. One that a copy has inherited from a built-in command
- * is not checked against the copy's arguments, because a stored policy must always load. */
+/* Reads the `guest` declaration at index `t`. If a policy's copy of a built-in command has
+ * inherited the declaration, it is not checked against the copy's arguments, because a stored
+ * policy must always load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",          "customer",  "order", "contact",
@@ -475,7 +479,8 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
 
 /* ---- The definition ------------------------------------------------------------------------- */
 
-/* Returns a copy of the definition's field `name`, or of `otherwise`. Never returns NULL. */
+/* Returns a heap copy of the field `name` of the table at index 1, or a copy of `otherwise` if the
+ * field is absent. Never returns NULL. */
 static char *text_or(lua_State *L, const char *name, const char *otherwise)
 {
     char *text = text_member(L, 1, name);
@@ -576,7 +581,8 @@ static void read_reference(lua_State *L, struct command_def *def)
     lua_pop(L, 1);
 }
 
-/* The arguments were read into an array of ARGS_MAX elements. This frees the unused ones. */
+/* Shrinks def->args, which was allocated with ARGS_MAX elements, to the number of arguments in
+ * use. */
 static void shrink_args(struct command_def *def)
 {
     size_t count = def->args_count > 0 ? def->args_count : 1;

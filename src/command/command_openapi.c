@@ -9,7 +9,8 @@
 #include "base/json.h"
 #include "sandbox/lua_json.h"
 
-/* Internal codes are skipped: clients see them under the name of a public one. */
+/* Appends the JSON member "errors", which lists the public error codes with their HTTP statuses.
+ * Internal codes are skipped, because clients see them under the name of a public one. */
 static void put_error_codes(struct buf *out)
 {
     json_put_key(out, "errors");
@@ -64,7 +65,8 @@ static int require_module(lua_State *L)
     return 1;
 }
 
-/* Runs in a pcall. Its arguments are the input (struct span *) and the output (struct buf *). */
+/* Builds the OpenAPI document by running lua/node/api/openapi.lua. It runs in a pcall, and its
+ * arguments are the input (struct span *) and the output (struct buf *). */
 static int build(lua_State *L)
 {
     const struct span *input = lua_touserdata(L, 1);

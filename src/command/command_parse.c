@@ -171,7 +171,8 @@ static int unknown_option(struct parse *p, struct span name)
     return add_usage(p, ERR_BADARG);
 }
 
-/* Fails if a flag was given a value with '='. `inlined` is that value. */
+/* Returns ERR_BADARG if the flag `name`, which takes no value, was written as --name=VALUE.
+ * `inlined` is the text after '=', and its data is NULL if there is none. */
 static int no_value(struct parse *p, struct span name, struct span inlined)
 {
     if (inlined.data == NULL) {

@@ -23,7 +23,8 @@ struct registry_slot {
     const struct command_def *def; /* NULL if the slot is empty. */
 };
 
-/* A definition's claim to its names. A lower rank hides a higher one. */
+/* The priority of a definition when several have the same name. The one with the lowest rank is
+ * visible, and the others are hidden. */
 enum rank {
     RANK_OWNER,  /* A user's command, or a built-in command of the first release. */
     RANK_YIELDS, /* A built-in command from before plugins existed, or a user's copy of one. */
@@ -49,8 +50,8 @@ struct registry {
     uint64_t changes;
 };
 
-/* Users could not take the names of the first release's commands, but they may have taken the name
- * of any later command before it existed. */
+/* Users cannot define a command with the name of one from the first release by accident. They may,
+ * however, have used the name of any later command before it existed. */
 #define FIRST_RELEASE          "0.1.0"
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
@@ -107,8 +108,10 @@ static bool is_later_builtin(const struct command_def *def)
     return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
 }
 
-/* Returns the built-in command that usher:NAME calls, or NULL. Nobody can take a name of the first
- * release by accident, so a replacement of such a command is deliberate and is never bypassed. */
+/* Returns the command that usher:NAME calls, or NULL. For a built-in command that was added after
+ * the first release, that is the original, even if a user's command has the same name. For a
+ * command of the first release, it is the user's replacement if there is one, because such a
+ * replacement is deliberate. */
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -145,6 +148,8 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
+/* Returns the command with this name if it is a user's command or a built-in one from the first
+ * release, which no other command can hide. Otherwise returns NULL. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -266,9 +271,10 @@ static int check_names(const struct registry *r, const struct command_def *def, 
     return 0;
 }
 
-/* Returns the rank of `def`. `replaced` may be NULL. A copy of a built-in command in a policy has
- * no `since`, so it yields like the command that it replaces. Aliases of its own show that the user
- * wants these names. */
+/* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
+ * command that it replaces, or NULL. A policy's copy of a later built-in command has no `since`,
+ * and gets the lower priority RANK_YIELDS. If the copy declares aliases, it counts as the user's
+ * own command. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
@@ -282,9 +288,10 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
-/* Makes `entry` take over from `old`. A replacement without a response type inherits that of `old`,
- * so that the OpenAPI document stays typed when a policy holds copies of built-in commands. Returns
- * false if there is no memory; then nothing has changed. */
+/* Prepares `entry` to replace the registered command `old`. The old definition is kept in
+ * entry->replaced if it is the built-in one, and is freed otherwise. A replacement without a
+ * response type inherits that of `old`, so that the OpenAPI document stays typed when a policy
+ * holds copies of built-in commands. Returns false, with nothing changed, if memory runs out. */
 static bool take_over(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;

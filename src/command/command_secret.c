@@ -41,6 +41,8 @@ static bool is_secret_option(struct span name)
     return false;
 }
 
+/* Returns true if the request argument `word`, which follows `previous`, holds a secret that logs
+ * must mask. Sets *shown to the number of leading bytes that are safe to show. */
 bool command_hides(struct span command, struct span previous, struct span word, size_t *shown)
 {
     bool option = word.len >= 2 && memcmp(word.data, "--", 2) == 0;

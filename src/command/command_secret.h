@@ -5,7 +5,8 @@
 #include "base/buf.h"
 
 /* Returns whether `word`, an argument of `command` that follows the argument `previous`, holds a
- * secret. If so, sets *shown to the number of its first bytes that may be shown. */
+ * secret. If so, sets *shown to the number of leading bytes that are safe to show, such as the
+ * length of "--code=". */
 bool command_hides(struct span command, struct span previous, struct span word, size_t *shown);
 
 #endif

@@ -19,7 +19,7 @@ static int invalid_value(struct error *e, struct span text, const char *wanted)
     return error_set(e, ERR_BADARG, "'%.*s' is not %s", SHOWN(text), wanted);
 }
 
-/* ---- Seats as words ------------------------------------------------------ */
+/* ---- Seats as plain text ---- */
 
 static bool digits_only(struct span s)
 {

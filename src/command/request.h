@@ -1,7 +1,9 @@
-/* A request as every surface hands it in: words, user, deadline, callback.
+/* Defines a request, which consists of arguments, a user, a deadline and a callback, and its
+ * response.
  *
- * Made by net (RESP), script (usher.call) and the simulator; carried out by service. Scripts
- * reach the service through it alone, for they may not include its headers. */
+ * The network servers, scripts (usher.call) and the simulator create requests, and the service
+ * executes them. Scripts may not include the service's headers, so they call it through struct
+ * request_sink. */
 #ifndef USHER_COMMAND_REQUEST_H
 #define USHER_COMMAND_REQUEST_H
 
@@ -10,11 +12,11 @@
 #include "command/answer_facts.h"
 #include "command/command.h"
 
-/* Who asks, and what they may do. */
+/* The user who sends a request, and that user's permissions. */
 struct policy_user {
-    struct span name;         /* "" without authentication */
-    int access;               /* enum access_level */
-    const char *const *roles; /* NULL-ended, may be NULL */
+    struct span name;         /* Empty if the client has not authenticated. */
+    int access;               /* An enum access_level. */
+    const char *const *roles; /* A NULL-terminated list. It may be NULL. */
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" if the guest is
      * not known, as in a rehearsal. */
     const char *guest;
@@ -23,76 +25,89 @@ struct policy_user {
 #define GUEST_USER "guest"
 
 struct request;
-struct watch; /* a live feed; the service's */
+struct watch; /* A subscription to a live feed. The service owns it. */
 
-/* What a request is answered with. Everything in it is valid during the callback only. */
+/* The response to a request. All of its contents are valid only during the callback. */
 struct answer {
-    int code;                  /* 0: granted; else why not, from base/error.h */
-    const struct error *error; /* code != 0: message and hint; NULL otherwise */
-    struct span fields;        /* code != 0: more JSON members, `"rule":"x","seat":"A1"`, or none */
-    struct span json;          /* code 0 */
-    /* code 0: the log index of the state that the answer shows. A read with this --min-index is not
-     * older. 0: not known (node commands; lists from an old leader). */
+    int code;                  /* 0 on success, or an enum error_code. */
+    const struct error *error; /* The message and hint if `code` is not 0, and otherwise NULL. */
+    /* Extra JSON members of an error, such as `"rule":"x","seat":"A1"`. May be empty. */
+    struct span fields;
+    struct span json; /* The result as JSON, if `code` is 0. */
+    /* On success, the log index of the state that the response shows. A read with this --min-index
+     * sees that state or a newer one. It is 0 if unknown, as for node commands and for lists from a
+     * leader of an older version. */
     uint64_t index;
-    struct span facts; /* encoded, may be empty: decode them with facts_read() */
+    struct span facts; /* Encoded details for facts_read(). May be empty. */
 };
 
-/* Exactly once per request, on the loop, maybe from inside the submit. */
+/* Receives the response to a request. It is called exactly once, on the event loop, and possibly
+ * before the submit call returns. */
 typedef void (*request_cb)(struct request *r, const struct answer *a);
 
-/* Owned by the surface, alive until cb. Fill the first part; impl is the service's. */
+/* A request. The caller owns it, keeps it alive until `cb` is called, and fills in every member
+ * except `impl`, which belongs to the service. */
 struct request {
-    const struct span *argv; /* must stay valid until cb */
+    const struct span *argv; /* Must stay valid until `cb` is called. */
     size_t argc;
     struct policy_user user;
-    uint64_t deadline_ms; /* mono time; 0: 30 s from now */
+    uint64_t deadline_ms; /* A monotonic time. 0 means 30 s from now. */
     request_cb cb;
     void *arg;
-    uint64_t client; /* connection or task id, for monitor and cancel */
-    /* Of the session it belongs to: the newest `index` of its answers. Valid until cb, kept up by
-     * the service. A local read of the session is not older. NULL: any age will do. */
+    uint64_t client; /* The ID of the connection or task, for monitoring and cancellation. */
+    /* Points to the highest log index in the responses of the request's session, and must stay
+     * valid until `cb` is called. The service updates it, and never serves the session a local read
+     * from an older state. If it is NULL, a local read may use any state. */
     uint64_t *seen_index;
-    /* What a node command prints while it runs: "out", "progress", "live", "change",
-     * "columns". NULL: nobody listens, and what never ends by itself is refused. With it a
-     * node command has no deadline. room(): false while its reader is slow. */
+    /* output() receives what a node command prints while it runs. `kind` is "out", "progress",
+     * "live", "change" or "columns". If `output` is set, a node command has no deadline. If it is
+     * NULL, commands that run until they are cancelled are rejected. room() returns false while the
+     * client is too slow to accept more output. */
     void (*output)(struct request *r, const char *kind, struct span text);
     bool (*room)(struct request *r);
     void *impl;
 };
 
-/* What a node script can follow as it happens. */
+/* The live feeds that a node script can subscribe to. */
 enum feed_kind {
-    FEED_CHANGES,  /* committed seat changes of one event, or of all, as JSON */
-    FEED_REQUESTS, /* requests that arrive at this node */
-    FEED_COMMITS   /* entries, as they commit: index only */
+    FEED_CHANGES,  /* Committed seat changes of one event or of all events, as JSON. */
+    FEED_REQUESTS, /* Requests that arrive at this node. */
+    FEED_COMMITS   /* The index of each log entry as it commits. */
 };
-/* On the loop; json is valid during the call. index 0: a snapshot replaced the state, and what
- * changed in between is not known. Read everything again. */
+/* Receives one item of a live feed, on the event loop. `json` is valid only during the call. An
+ * index of 0 means that a snapshot has replaced the state and changes were missed, so the
+ * subscriber must read the state again. */
 typedef void (*feed_cb)(void *arg, uint64_t index, struct span json);
 
-/* Refusals recorded by the nodes (policy/trial/rejection_record.h), valid during the call;
- * `missing`: so many nodes did not answer. */
+/* Receives the rejected requests that the nodes have recorded (policy/trial/rejection_record.h).
+ * `records` is valid only during the call. `missing` is the number of nodes that did not
+ * respond. */
 typedef void (*request_refusals_cb)(void *arg, struct span records, unsigned missing);
 
-/* How scripts reach the service, whose functions these are (service/service.h). */
+/* The service's functions that scripts may call (see service/service.h). */
 struct service;
 struct request_sink {
-    struct service *service; /* first argument of the others */
+    struct service *service; /* The first argument of the functions below. */
     void (*submit)(struct service *s, struct request *r);
-    void (*cancel)(struct service *s, struct request *r); /* cb is not called any more */
-    /* Answers a node command (kind "node") that the service handed to the scripts. */
+    /* After this, the request's `cb` is never called. */
+    void (*cancel)(struct service *s, struct request *r);
+    /* Sends the response to a node command (kind "node") that the service passed to the scripts. */
     void (*answer)(struct service *s, struct request *r, int code, const struct error *e,
                    struct span json);
-    /* Output of a node command on its way, and whether its reader takes more (then true). */
+    /* Sends output of a running node command to its client. Returns false if the client is too slow
+     * to accept more for now. */
     bool (*output)(struct service *s, struct request *r, const char *kind, struct span text);
-    bool (*listens)(struct service *s, struct request *r); /* somebody takes its output */
-    /* A live feed; NULL: out of memory, or the event's id is too long. May be NULL. `after`:
-     * changes of all events begin behind this index, cb being called from inside; 0: with the next
-     * one. */
+    /* Returns true if a client is receiving the command's output. */
+    bool (*listens)(struct service *s, struct request *r);
+    /* Subscribes to a live feed, whose `kind` is an enum feed_kind. Returns NULL if memory runs out
+     * or the event's ID is too long. A feed of all events' changes starts after the log index
+     * `after`, and `cb` receives the past changes during this call. If `after` is 0, it starts with
+     * the next change. This member may be NULL. */
     struct watch *(*feed)(struct service *s, int kind, struct span event, uint64_t after,
                           feed_cb cb, void *arg);
-    void (*unfeed)(struct watch *w); /* also from inside its callback */
-    /* Gathers the refusals of all nodes; cb once, on the loop. May be NULL. */
+    void (*unfeed)(struct watch *w); /* Ends a subscription. Its callback may call this too. */
+    /* Collects the recorded rejected requests from all nodes, and calls `cb` once, on the event
+     * loop. This member may be NULL. */
     void (*refusals)(struct service *s, request_refusals_cb cb, void *arg);
 };
 
