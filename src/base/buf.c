@@ -22,6 +22,8 @@ void buf_clear(struct buf *b)
     b->failed = false;
 }
 
+/* Empties the buffer for reuse, and frees its memory if its capacity exceeds `kept` bytes or it has
+ * failed. */
 void buf_recycle(struct buf *b, size_t kept)
 {
     if (b->cap > kept || b->failed) {

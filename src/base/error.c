@@ -16,6 +16,7 @@ static const struct {
 
 static bool error_known(int code) { return code > 0 && code < ERR_COUNT_; }
 
+/* Returns the name of an error code as clients see it, such as "TAKEN". */
 const char *error_wire(int code)
 {
     if (code == 0) {

@@ -1,4 +1,5 @@
-/* A key encodes 30 bytes: the 16 bytes of the customer ID, and the first 14 of its HMAC-SHA256. */
+/* Signs and verifies guest keys. A key encodes 30 bytes: the 16 bytes of the customer ID, and the
+ * first 14 bytes of that ID's HMAC-SHA256. */
 #include "base/guest_key.h"
 
 #include <openssl/crypto.h>
@@ -13,7 +14,8 @@
 
 static const char hex_digits[] = "0123456789abcdef";
 
-/* Replaces the two characters of `from` with those of `to` throughout a key. */
+/* Replaces from[0] with to[0] and from[1] with to[1] throughout a key, which converts between
+ * base64 and base64url. */
 static void translate(char *key, const char *from, const char *to)
 {
     for (size_t i = 0; i < GUEST_KEY_BYTES; i++) {

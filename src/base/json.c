@@ -20,6 +20,8 @@ static void put_escape(struct buf *b, unsigned char c)
     }
 }
 
+/* Returns true if the byte can appear in a JSON string as it is, without escaping or UTF-8
+ * validation. */
 static bool is_plain(unsigned char c) { return c >= 0x20 && c != '"' && c != '\\' && c < 0x7f; }
 
 /* Returns the length of the multi-byte UTF-8 sequence at `p`, or 0 if it is invalid. */

@@ -1,4 +1,5 @@
-/* See json_find.h. Malformed text is treated like text that lacks the value. */
+/* Looks up members and list elements in JSON text. If the text is malformed, the value counts as
+ * missing. */
 #include "base/json_find.h"
 
 bool json_find(struct span object, const char *name, struct span *raw)

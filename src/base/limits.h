@@ -290,12 +290,14 @@
 #define AUTH_WAITING_MAX          64
 /* A connection is closed after this many wrong passwords. */
 #define AUTH_FAILURES_MAX         5
-/* Failed HTTP logins from one address in this time. It is enough for typing errors. */
+/* The most failed HTTP logins from one address within AUTH_GUESSES_MS. It is enough for typing
+ * errors. */
 #define AUTH_GUESSES_MAX          10
 #define AUTH_GUESSES_MS           60000
-/* For this long after a login, guesses at other names cannot lock the user out of that address. */
+/* For this long after a user logs in from an address, failed logins with other user names from that
+ * address cannot lock this user out. */
 #define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
-/* Addresses and known users whose failures are counted, at 40 bytes each. */
+/* The most addresses and known users whose failed logins are counted, at 40 bytes each. */
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
@@ -464,8 +466,8 @@
 /* The limits of the records that the cluster module keeps in the store. It needs only a few. */
 #define RECORDS_MAX      64
 #define RECORD_BYTES_MAX (64 * 1024)
-/* This keeps one RESULT_DROP effect within about a millisecond. The leader repeats the effect to
- * drop more. */
+/* The most results that one RESULT_DROP effect removes, which keeps it within about a millisecond.
+ * The leader repeats the effect to drop more. */
 #define RESULTS_DROP_MAX 4096
 /* Events are looked up by number in an array of pointers, which takes 128 MB at this limit. */
 #define EVENT_NUMBER_MAX (1u << 24)

@@ -23,10 +23,14 @@ void log_set_sink(log_sink_cb cb, void *arg)
     log_sink_arg = arg;
 }
 
+/* Sets whether the console shows a prompt on the same terminal as stderr. Each log line then clears
+ * the current row first. */
 void log_share_terminal(bool on) { atomic_store(&log_shares, on && isatty(STDERR_FILENO) == 1); }
 
 void log_mark_priority(bool on) { atomic_store(&log_marks, on); }
 
+/* Returns the number of log lines written over the console's prompt, so that the console knows when
+ * to redraw it. */
 unsigned log_shared_lines(void) { return atomic_load(&log_shared); }
 
 static const char *const level_names[] = { "debug", "info", "warn", "error", "none" };

@@ -8,8 +8,8 @@
 #define USHER_BASE_RELEASED_TEXTS_H
 
 /* An old follower returns HTTP 422 instead of 409 if the leader's message starts with this text.
- * The leader sends it in the part of a forwarded response that only those followers show, and a
- * current follower looks for it only in a response that has no facts. */
+ * The leader therefore puts it in the part of a forwarded response that only old followers show. A
+ * current follower looks for it only if the response has no facts (command/answer_facts.h). */
 #define RELEASED_ID_REUSED "this request id was used before with other arguments"
 
 /* A node cannot tell which version reads the following texts, so they are part of the messages that
@@ -18,10 +18,12 @@
 /* An old console adds its hint about shell programs to a NOTFOUND message with this text. */
 #define RELEASED_NO_COMMAND "there is no command"
 
-/* An old `usher policy deploy` replaces what precedes this text in a NOPERM message. */
+/* An old `usher policy deploy` searches a NOPERM message for this text, and replaces everything
+ * before it. */
 #define RELEASED_NEEDS_ACCESS "` needs access "
 
-/* An old `add-node` advises starting the new node if the leader's progress starts with this. */
+/* An old `add-node` advises starting the new node if the leader's progress message starts with this
+ * text. */
 #define RELEASED_NO_ANSWER "no answer"
 
 #endif

@@ -71,6 +71,7 @@ void text_put_character(struct buf *out, uint32_t c)
     }
 }
 
+/* Truncates `s` to at most `bytes_max` bytes without splitting a UTF-8 character. */
 struct span text_beginning(struct span s, size_t bytes_max)
 {
     if (s.len <= bytes_max) {

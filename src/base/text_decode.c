@@ -233,6 +233,7 @@ void text_unix_lines(struct buf *text)
     text->len = n;
 }
 
+/* Returns `text` without its leading UTF-8 byte order mark, if it has one. */
 struct span text_without_mark(struct span text)
 {
     bool marked = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;

@@ -1,4 +1,4 @@
-/* See text_time.h. */
+/* Parses dates, times, UTC offsets and timestamps. */
 #include "base/text_time.h"
 
 #include <ctype.h>
@@ -6,10 +6,10 @@
 
 #include "base/text.h"
 
-#define EPOCH_SECONDS_MIN 1000000000LL   /* September 2001 */
-#define EPOCH_SECONDS_MAX 100000000000LL /* as milliseconds: March 1973 */
+#define EPOCH_SECONDS_MIN 1000000000LL   /* As seconds since 1970, this is in September 2001. */
+#define EPOCH_SECONDS_MAX 100000000000LL /* As milliseconds since 1970, this is in March 1973. */
 
-/* What is left to read. */
+/* The state of the date parser: the unread text, and whether an error has occurred. */
 struct date_text {
     struct span rest;
     bool failed;
@@ -22,7 +22,7 @@ static void skip_char(struct date_text *r)
     r->rest = span_make(r->rest.data + 1, r->rest.len - 1);
 }
 
-/* Takes one character that is in `any`. */
+/* Consumes the next character if it is one of those in `any`, and returns whether it did. */
 static bool take_any(struct date_text *r, const char *any)
 {
     char c = next_char(r);
@@ -39,7 +39,8 @@ static void want(struct date_text *r, const char *any)
     r->failed = !take_any(r, any) || r->failed;
 }
 
-/* Exactly `digits` digits, a number of least to most. */
+/* Consumes exactly `digits` digits and returns their value. Marks the parse as failed if there are
+ * fewer, or if the value is not between `least` and `most`. */
 static int take_number(struct date_text *r, int digits, int least, int most)
 {
     int n = 0;
@@ -56,7 +57,8 @@ static int take_number(struct date_text *r, int digits, int least, int most)
     return n;
 }
 
-/* This is Howard Hinnant's algorithm. Its years begin in March, so a leap day ends a year. */
+/* Returns the number of days from 1970-01-01 to a Gregorian date, using Howard Hinnant's algorithm.
+ * That counts years from March, so that a leap day is the last day of a year. */
 int64_t days_from_civil(int64_t year, int month, int day)
 {
     year -= month <= 2;
@@ -82,7 +84,8 @@ static int64_t take_days(struct date_text *r)
     return days_from_civil(year, month, day);
 }
 
-/* ":30.250", or nothing. */
+/* Consumes the optional seconds of a time, such as ":30" or ":30.250", and returns them in
+ * milliseconds. Returns 0 if there are none. */
 static int64_t take_seconds(struct date_text *r)
 {
     if (!take_any(r, ":")) {

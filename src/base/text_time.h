@@ -1,4 +1,4 @@
-/* Points in time as people and programs write them. */
+/* Parses dates and times in the forms that people and programs write. */
 #ifndef USHER_BASE_TEXT_TIME_H
 #define USHER_BASE_TEXT_TIME_H
 
@@ -28,8 +28,10 @@ bool text_date_ms(struct span s, int64_t *ms);
 bool text_utc_offset(struct span s, int32_t *offset_s);
 /* Returns the number of days from 1970-01-01 to a date of the Gregorian calendar. */
 int64_t days_from_civil(int64_t year, int month, int day);
-/* Seconds or milliseconds since 1970, as decimal digits. A number that is a date from 2001 to 5138
- * as seconds, and one before March 1973 as milliseconds, is seconds. */
+/* Parses a decimal timestamp in seconds or milliseconds since 1970, and stores it in *ms as
+ * milliseconds. A number from 10^9 up to 10^11 counts as seconds (the years 2001 to 5138), because
+ * as milliseconds it would be before March 1973. Returns false if the text is not a non-negative
+ * integer. */
 bool text_epoch_ms(struct span s, int64_t *ms);
 
 #endif

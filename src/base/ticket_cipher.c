@@ -13,7 +13,8 @@
 
 static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
-/* Returns the value of a typed digit, or -1. */
+/* Returns the value of a base-32 digit as a person may type it: in either case, and with O for 0
+ * and I or L for 1. Returns -1 for any other character. */
 static int digit_value(char typed)
 {
     int c = typed >= 'a' && typed <= 'z' ? typed - 'a' + 'A' : typed;
@@ -24,7 +25,8 @@ static int digit_value(char typed)
     return at != NULL ? (int)(at - alphabet) : -1;
 }
 
-/* Reads exactly DIGITS digits, ignoring hyphens and spaces. */
+/* Reads the base-32 digits of a ticket code, ignoring hyphens and spaces. Returns false unless
+ * there are exactly DIGITS valid digits. */
 static bool read_digits(struct span text, uint8_t digits[DIGITS])
 {
     size_t n = 0;
@@ -52,7 +54,8 @@ static EVP_CIPHER_CTX *open_aes(const uint8_t key[TICKET_KEY_BYTES])
     return aes;
 }
 
-/* Applies one round, which is its own inverse. */
+/* Applies one Feistel round to the two halves of a ticket code. Applying the same round again
+ * reverses it. Returns false if AES fails. */
 static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
 {
     uint8_t in[16] = { [8] = (uint8_t)round }, out[32] = { 0 };
@@ -69,7 +72,8 @@ static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
     return ok;
 }
 
-/* Encrypts or decrypts the digits in place. */
+/* Encrypts a ticket code's digits in place, or decrypts them if `decrypt` is true. Returns false if
+ * AES fails. */
 static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
 {
     uint64_t halves[2] = { 0, 0 };

@@ -26,7 +26,9 @@
 
 #define FILE_BYTES_MAX (1 << 20) /* tzdata.zi has about 110 KB, and a zone has at most 4 KB. */
 #define RECHECK_MS     1000
-#define TYPOS_MAX      2 /* Names share long prefixes, so a more distant one is a different city. */
+/* The largest edit distance at which a zone name is suggested. Names share long prefixes, so a more
+ * distant one is a different city. */
+#define TYPOS_MAX      2
 
 struct cached_file {
     char *bytes; /* NUL-terminated; NULL if the file has not been loaded */
@@ -78,15 +80,16 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-/* Returns false if there is no regular file of that name in the zone folder. */
+/* Builds the path of the file `name` in the time zone folder, and gets its stat() result. Returns
+ * false if it is not a regular file. */
 static bool find_file(const char *name, char path[PATH_MAX], struct stat *st)
 {
     return snprintf(path, PATH_MAX, "%s/%s", zone_folder(), name) < PATH_MAX &&
            stat(path, st) == 0 && S_ISREG(st->st_mode);
 }
 
-/* Reads a file into `out`, unless it is the same as `loaded`: then out->bytes stays NULL. Returns 0
- * or an errno value. */
+/* Reads the file `name` from the time zone folder into `out`. If it has not changed since `loaded`
+ * was read, it is not read again and out->bytes stays NULL. Returns 0 or an errno value. */
 static int read_if_changed(const char *name, const struct cached_file *loaded,
                            struct cached_file *out)
 {
@@ -121,7 +124,9 @@ static int read_if_changed(const char *name, const struct cached_file *loaded,
 
 /* ---- tzdata.zi ---- */
 
-/* Collects the lines "# version V", "Z NAME ..." and "L TARGET NAME". */
+/* Parses tzdata.zi in place. It stores the version in the cache, appends each zone or link name to
+ * `names`, and appends the zone that it refers to to `targets`. The relevant lines are "# version
+ * V", "Z NAME ..." and "L TARGET NAME". */
 static void parse_index(char *text, const char **names, const char **targets)
 {
     char *lines = NULL;
@@ -154,7 +159,8 @@ static void refresh_index(void)
         file.bytes == NULL) {
         return;
     }
-    size_t slots = 2; /* A line without a newline may come last, and then the final NULL. */
+    /* One extra slot is for a last line without a newline, and one for the final NULL. */
+    size_t slots = 2;
     for (const char *p = file.bytes; (p = strchr(p, '\n')) != NULL; p++) {
         slots++;
     }
@@ -193,8 +199,9 @@ static bool is_installed(void)
 
 /* ---- Zones ---- */
 
-/* A name has no dots and no empty parts, so it cannot leave the folder. "localtime" is a link to
- * the machine's own zone, which is outside the folder and differs between nodes. */
+/* Returns true if `name` is safe to use as a path in the time zone folder. It has no dots and no
+ * empty parts, so it cannot leave the folder. "localtime" is rejected, because it links to the
+ * machine's own zone, which is outside the folder and differs between nodes. */
 static bool is_zone_name(const char *name, size_t len)
 {
     static const char allowed[] =

@@ -118,7 +118,8 @@ static struct tzif_change parse_change(struct rule_parser *r)
     return change;
 }
 
-/* POSIX counts offsets west of UTC, so their signs are reversed here. */
+/* Parses the POSIX TZ string in z->rule into z's offsets and daylight saving dates. Returns false
+ * if it is malformed. POSIX counts offsets west of UTC, so their signs are reversed here. */
 static bool parse_rule(struct tzif *z)
 {
     struct rule_parser r = { .p = z->rule.data, .end = z->rule.data + z->rule.len };
@@ -134,7 +135,8 @@ static bool parse_rule(struct tzif *z)
     return !r.failed && r.p == r.end;
 }
 
-/* Returns the local time of a change in the given year. */
+/* Returns the local time, in seconds since 1970, at which daylight saving time starts or ends in
+ * the given year. */
 static int64_t change_time(const struct tzif_change *change, int64_t year)
 {
     int64_t day;
@@ -152,9 +154,10 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
     return day * DAY_S + change->time_s;
 }
 
-/* Returns the offset that the most recent change set. A change can fall outside its own year, so
- * the neighboring years are searched too. If daylight saving time ends at the moment when the next
- * year's begins, the later year wins: RFC 9636 writes permanent daylight saving time that way. */
+/* Returns the UTC offset at `utc_s` according to the zone's yearly daylight saving rule, by finding
+ * the most recent clock change. A change can fall outside its own year, so the neighboring years
+ * are searched too. If daylight saving time ends at the moment when the next year's begins, the
+ * later year wins: RFC 9636 writes permanent daylight saving time that way. */
 static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 {
     int64_t around = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
@@ -176,8 +179,9 @@ static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 
 /* ---- The file ---- */
 
-/* Points `z` at the data block that follows the header at the start of `rest`, and removes both
- * from `rest`. */
+/* Parses the TZif header at the start of `rest`, points `z` at the data block that follows, and
+ * advances `rest` past both. `time_bytes` is the size of a timestamp, 4 or 8. Returns false if the
+ * block is malformed or has leap seconds. */
 static bool read_block(struct span *rest, size_t time_bytes, struct tzif *z)
 {
     const uint8_t *header = (const uint8_t *)rest->data;
@@ -218,7 +222,8 @@ static bool block_is_valid(const struct tzif *z)
     return true;
 }
 
-/* The footer is a TZ string between two newlines. Later versions may append more data. */
+/* Parses a TZif file's footer, which is a POSIX TZ string between two newlines, into `z`. Data
+ * after it is ignored, because later versions may append more. Returns false if it is malformed. */
 static bool read_footer(struct span rest, struct tzif *z)
 {
     const char *end =
@@ -269,7 +274,8 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
     return type_offset(z, passed == 0 ? 0 : z->type_indices[passed - 1]);
 }
 
-/* Tries every offset that the zone has ever used. */
+/* Converts a local time to UTC by trying every offset that the zone has ever used. Sets *skipped to
+ * true if a clock change skips that local time. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
     const int32_t of_rule[] = { z->standard_s, z->daylight_s };
