@@ -255,7 +255,8 @@ return {
     {
         name = "failure-not-told", breaks = "appends waiting for disk space fail when the journal fails",
         file = "src/raftio/journal/journal.c",
-        from = "    pump_later(j); /* The pump fails the operations that are waiting for disk space. */\n", to = "",
+        from = "    pump_later(j); /* journal_pump() then fails the operations that are waiting for disk space. */\n",
+        to = "",
         test = "test_journal_crash", case = "test_disk_failure_fails_waiting_appends",
     },
     {
