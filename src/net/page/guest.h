@@ -16,8 +16,8 @@
 #define GUEST_COOKIE       "usher_guest"
 #define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
-/* A browser becomes another guest when it opens a buyer's link or leaves an embedded shop to pay.
- * This cookie keeps the tokens of the guests that it was before, separated by dots. */
+/* A browser switches to another guest identity when it opens a buyer's link or leaves an embedded
+ * shop to pay. This cookie keeps the tokens of its earlier identities, separated by dots. */
 #define EARLIER_GUESTS_COOKIE "usher_earlier"
 #define EARLIER_GUESTS_MAX    4
 

@@ -16,7 +16,8 @@ struct shown_order {
     unsigned seats;      /* Number of seats, including standing places. */
 };
 
-/* Fills `out` from the facts of a response. Returns false if the response is not an order. */
+/* Fills `out` from a response's metadata (command/answer_facts.h). Returns false if the response is
+ * not an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out);
 /* Appends the order's whole JSON, with "mine":true. */
 void shown_order_put_own(struct buf *out, struct span json);

@@ -41,7 +41,9 @@ struct resp_request {
     struct buf response;  /* Buffers the response while earlier requests are pending. */
     size_t counted;       /* Bytes that this request adds to conn->pending_bytes. */
     enum request_state state;
-    bool part;      /* True if the response is an element of an EXEC or BATCH array. */
+    /* True if the request is part of an EXEC or BATCH, so that its response is an element of their
+     * array. */
+    bool part;
     bool write;     /* True for a write that resend detection tracks (see resend_detection.c). */
     bool at_leader; /* True for a part of a watched EXEC that runs in the leader's transaction. */
     bool push;      /* True if this is a queued push message, not a client's request. */
@@ -126,7 +128,8 @@ struct resp_conn {
     struct resp_request *next_part; /* The next part of an EXEC or BATCH to run. */
     size_t parts_running;           /* Number of parts that are running. */
     bool parts_write;               /* True if the running parts are writes. */
-    /* Length of `out` when it holds only an array header, which is not worth a separate write. */
+    /* Length of `out` while it holds only the array header of an EXEC or BATCH. That header is not
+     * sent until an element follows it. */
     size_t lone_header_len;
     struct multi multi;
 

@@ -6,12 +6,14 @@
 #include "net/resp/conn.h"
 
 enum verb_flags {
-    /* Allowed inside MULTI and BATCH, because it returns one immediate response. */
+    /* The verb is allowed inside MULTI and BATCH, which requires that it returns one immediate
+     * response. */
     VERB_QUEUED = 1,
     VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
-    VERB_EVENTS = 16,    /* Counts as this verb only if its first argument is `event:ID`. */
+    /* The request is treated as this verb only if its first argument is `event:ID`. */
+    VERB_EVENTS = 16,
 };
 
 struct resp_verb {

@@ -20,7 +20,8 @@ struct backlog;
  * state. `grown` is called whenever there is more to read. */
 int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
                  void *arg, struct backlog **out, struct error *e);
-void backlog_free(struct backlog *b); /* Frees the backlog. None of its jobs may be running. */
+/* Frees the backlog. None of its background jobs may be running. */
+void backlog_free(struct backlog *b);
 
 /* To add an entry, call backlog_put() for each of its messages and then backlog_reach(). Skip the
  * entry if backlog_needs_entry() returns false, because the files already have it. */

@@ -10,7 +10,8 @@
 
 #include "store/store.h"
 
-/*        name, word in the profile, type in the message */
+/* Lists the kinds of messages as X(enum name, name in the profile's `events`, `type` in the
+ * message). */
 #define MESSAGE_MAP(X)                                                                             \
     X(MESSAGE_HELD, "held", "order.held")                                                          \
     X(MESSAGE_BOOKED, "booked", "order.booked")                                                    \
@@ -38,7 +39,9 @@ int message_kind_parse(struct span word); /* Returns the message kind that `word
 struct change_message {
     uint64_t index;   /* The index of the log entry that caused the message. */
     uint64_t time_ms; /* That entry's time, or 0 if the backlog file does not record it. */
-    uint32_t number;  /* The position in the entry, from 0. Filtered messages count too. */
+    /* The message's position among those of its log entry, from 0. Messages that no webhook
+     * subscribes to are counted too. */
+    uint32_t number;
     /* The event's number, or 0 for several events. The messages of one event are delivered in
      * order. */
     uint32_t event;

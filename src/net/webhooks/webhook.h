@@ -39,11 +39,12 @@ struct webhook_state {
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
-    /* The number of messages read so far. If it changes, `delivered` is worth saving. */
+    /* The number of messages read from the backlog so far. A change in it means that `delivered`
+     * should be saved. */
     uint64_t messages;
     uint64_t waiting;
     uint64_t since_ms;     /* The time of the oldest undelivered message, or 0. */
-    uint64_t next_ms;      /* The time of the next attempt, or 0 for now or never. */
+    uint64_t next_ms;      /* The time of the next attempt, or 0 if none is scheduled for later. */
     uint64_t last_ms;      /* The time of the last response or error, or 0. */
     const char *last;      /* The last response's status or error, such as "204". */
     uint64_t sent, failed; /* The successful and failed attempts since the node started. */

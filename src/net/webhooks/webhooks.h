@@ -36,6 +36,7 @@ void webhooks_restored(struct webhooks *w, const struct store *store);
  * is the live state if this node is sending, and "noted" is the stored checkpoint. Either may be
  * null. */
 void webhooks_json(const struct webhooks *w, struct buf *out);
-void webhooks_metrics(const struct webhooks *w, struct buf *out); /* Prometheus text format */
+/* Appends the delivery metrics in the Prometheus text format. */
+void webhooks_metrics(const struct webhooks *w, struct buf *out);
 
 #endif

@@ -108,8 +108,10 @@ struct http_conn {
     uint64_t sent_ms; /* Time at which `sent` last increased. */
     /* Start times of the incomplete request and of its incomplete head, or 0. */
     uint64_t request_start_ms, head_start_ms;
-    uint64_t idle_ms;        /* Time at which the connection became idle or sent its FIN. */
-    uint64_t id, seen_index; /* seen_index lets a connection read its own writes (see request.h). */
+    uint64_t idle_ms; /* Time at which the connection became idle or sent its FIN. */
+    /* seen_index is the newest log index that this connection has seen, which lets it read its own
+     * writes (see request.h). */
+    uint64_t id, seen_index;
     /* The login check in progress, or NULL. Reading is paused during it. */
     struct login_job *login;
     unsigned failures;            /* Number of consecutive failed logins. */
@@ -144,7 +146,8 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
-    uint64_t shop_holds; /* Counter that names the provisional holds of guests. */
+    /* Counter from which a guest's provisional hold gets a unique name in the quota table. */
+    uint64_t shop_holds;
     struct proxies *proxies;
     struct route_rates *route_rates; /* NULL until a plugin's route first needs it. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
@@ -192,7 +195,8 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
 
 /* http_response.c: a function that sends a complete response also completes the exchange, which may
  * free it. */
-/* Adds a header of any length to the coming response. Control bytes in the value become spaces. */
+/* Adds a header of any length to the response, which must not have been written yet. Control bytes
+ * in the value become spaces. */
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void respond(struct http_exchange *x, int status, const char *type, struct span body);
@@ -202,7 +206,8 @@ void respond_stream(struct http_exchange *x, const char *type);
 /* Writes the headers of a response whose length is unknown. `type` may be NULL. For a HEAD request,
  * this completes the exchange. */
 void respond_chunked(struct http_exchange *x, int status, const char *type);
-/* Writes the next part of that response. An empty part ends it and completes the exchange. */
+/* Writes the next part of a response that respond_chunked() started. An empty part ends the
+ * response and completes the exchange. */
 void respond_chunk(struct http_exchange *x, struct span text);
 void respond_json(struct http_exchange *x, struct span json);
 /* response_add_etag() adds an ETag header derived from `hash` and stores the tag for
@@ -297,7 +302,7 @@ void paging_drop(struct http *h, uint64_t now_ms);
 
 /* Responses to reads (http_paging.c) */
 /* Returns the JSON of a response without its closing `,"index":N}`, or all of it if it does not end
- * that way. The index changes with every log entry, even if the rest stays the same. */
+ * that way. ETags leave the index out, because it changes with every log entry. */
 struct span without_index(const struct answer *a);
 /* Sends the result of a read, or 304 if the client's cached copy is current. `shown` is the body,
  * and its first `tagged_len` bytes determine the ETag. `a` is the command's response, for the
@@ -356,13 +361,14 @@ bool plugin_has_path(const struct http_exchange *x);
 const struct route_terms *plugin_find_route(struct http_exchange *x);
 /* Runs x->route for a request that has arrived completely. */
 void plugin_serve(struct http_exchange *x);
-/* Lets a stream continue if its client has caught up. */
+/* Resumes a plugin's streamed response once the client has read enough of it. */
 void plugin_resume_stream(struct http_exchange *x);
 /* Detaches the exchange from its route, which stops a stream. */
 void plugin_release(struct http_exchange *x);
 
 /* http_page.c */
-/* Responds with status 401 and a page that repeats the request with the staff login. */
+/* Responds with status 401 and an HTML page whose script requests the same URL again with the staff
+ * user's credentials. */
 void page_serve_login(struct http_exchange *x);
 /* Serves one file of the web pages. */
 void page_serve(struct http_exchange *x, struct span name);

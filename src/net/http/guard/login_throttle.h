@@ -27,10 +27,11 @@ struct login_throttle;
 struct login_throttle *throttle_new(uint64_t seed);
 /* Returns the seconds until the attempt may be checked, or 0 if it may be checked now. */
 unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
-/* Counts a failure. A program that repeats one revoked key is not guessing, so that counts only
- * once. Returns whether the failure was counted. */
+/* Counts a failed login, and returns whether it was counted. Consecutive attempts with the same API
+ * key count only once, because a program that repeats a revoked key is not guessing. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
-/* Records a correct password. It resets no counter. */
+/* Records a correct password, which gives this user a separate failure counter at this address.
+ * Existing counts are not reset. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
 
 #endif

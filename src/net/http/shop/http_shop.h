@@ -14,7 +14,7 @@ struct shop_request {
     struct command_def *command;
     char command_name[NAME_BYTES_MAX]; /* The name under which it is submitted. */
     struct guest guest;
-    /* Earlier guests of the same browser, most recent first. */
+    /* The guest identities that this browser used earlier, most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
     size_t unlisted; /* Number of earlier guests whose orders shop_orders() still has to read. */
@@ -28,10 +28,13 @@ struct shop_request {
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
     struct shown_order current_order; /* The guest's order that the request names. */
-    /* Name of the provisional hold that counts toward the quotas until the response. */
+    /* The name under which the requested seats count toward the quotas until the command has
+     * finished. */
     char hold[24];
     uint64_t event_hash; /* Hash of the `event` argument. */
-    struct call call;    /* The parsed x->args of a command that is at its own route. */
+    /* The parsed form of x->args. It is set only for a command that is served at its declared
+     * route. */
+    struct call call;
     unsigned places;
     bool has_code, streams;
 };
@@ -65,9 +68,10 @@ void shop_run_command(struct http_exchange *x);
 /* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
-/* Counts the codes in the call. */
+/* Counts each `code` argument of the call toward the quota of codes that an address may try. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call);
-/* Always succeeds for a command that does not book. */
+/* Checks that the address may book `seats` more seats. Always succeeds for a command that does not
+ * book. */
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
 /* Provisionally counts the seats that the call requests. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
