@@ -32,9 +32,10 @@ int node_run(struct node *n, struct error *e);
  * thread. */
 struct uv_loop_s *node_loop(struct node *n);
 struct service *node_service(struct node *n);
-void node_stop(struct node *n);        /* Starts the shutdown, like SIGTERM. Idempotent. */
-bool node_ended(const struct node *n); /* Run the loop until this returns true. */
-/* Then frees the node and returns its fatal error or 0. */
+void node_stop(struct node *n); /* Starts the shutdown, like SIGTERM. Idempotent. */
+/* Returns true once the shutdown has ended. Keep running the loop until then. */
+bool node_ended(const struct node *n);
+/* Frees the node once node_ended() is true, and returns its fatal error or 0. */
 int node_finish(struct node *n, struct error *e);
 
 #endif
