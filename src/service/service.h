@@ -47,7 +47,8 @@ struct service_options {
 int service_new(const struct service_options *o, struct service **out, struct error *e);
 /* Stops the service's timers after the cluster has closed. Background jobs may still complete. */
 void service_detach(struct service *s);
-void service_free(struct service *s); /* Pending requests get UNKNOWN or NOTREADY. */
+/* Frees the service. Pending requests fail with UNKNOWN or NOTREADY. */
+void service_free(struct service *s);
 /* Connects the service to its cluster and schedules loading the stored policy. Call it before the
  * event loop runs. */
 void service_attach(struct service *s, struct cluster *c);

@@ -46,8 +46,8 @@ void shared_args_unref(struct shared_args *w);
 /* The callbacks that deliver a request's outcome to its sender. */
 struct pending_origin {
     void (*respond)(struct pending *p, const struct answer *a);
-    /* Reports that the request was not evaluated, so that its sender retries. NULL for requests of
-     * local clients. */
+    /* Tells the sender that the request was not evaluated, so that the sender retries it. NULL for
+     * requests of local clients. */
     void (*return_to_sender)(struct pending *p);
 };
 
@@ -80,17 +80,19 @@ struct pending {
     uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
 
     uint8_t state, resends;
-    bool responded;         /* It has its response, or was cancelled. */
-    bool wrote;             /* FLIGHT: its transaction is in the group's log entry. */
-    bool may_be_in_log;     /* An earlier attempt may already be in a log. */
-    bool is_read;           /* The command never writes. */
-    bool is_admin;          /* It is a local request whose command needs admin access. */
-    bool confirmed;         /* It is a linearizable read and leadership has been confirmed. */
-    bool sent;              /* FORWARDED: it was included in a frame that was sent. */
-    bool waits_for_others;  /* INDEX: the index was returned to another client, not to this one. */
-    bool waited_for_others; /* It has waited for an index once, and ignores other clients from now
-                               on. */
-    bool reached;           /* The index that it waited for has been reached. */
+    bool responded;     /* It has its response, or was cancelled. */
+    bool wrote;         /* FLIGHT: its transaction is in the group's log entry. */
+    bool may_be_in_log; /* An earlier attempt may already be in a log. */
+    bool is_read;       /* The command never writes. */
+    bool is_admin;      /* It is a local request whose command needs admin access. */
+    bool confirmed;     /* It is a linearizable read and leadership has been confirmed. */
+    bool sent;          /* FORWARDED: it was included in a frame that was sent. */
+    /* INDEX: it waits only because another client has already seen that index. */
+    bool waits_for_others;
+    /* It has already waited for a log index once, so it no longer waits for indexes that other
+     * clients have seen. */
+    bool waited_for_others;
+    bool reached; /* The index that it waited for has been reached. */
 
     uint64_t parsed; /* The value of registry_changes() when `call` was parsed, or 0. */
     char id_text[32];
@@ -125,8 +127,8 @@ void pending_make_id(struct pending *p);
 /* Puts the request into s->queue or s->reads to be evaluated. If this node is not the leader, a
  * forwarded request is returned to its sender instead. */
 void pending_route(struct pending *p);
-/* Returns a forwarded request to its sender unevaluated, frees it, and returns true. For a local
- * client's request, it does nothing and returns false. */
+/* If another node forwarded this request, tells that node to retry it, frees it and returns true.
+ * For a local client's request, it does nothing and returns false. */
 bool pending_return_to_sender(struct pending *p);
 
 /* These functions send the response or error. The request's container must still free it. */

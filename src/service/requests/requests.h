@@ -58,12 +58,14 @@ void reject_index_timeout(struct pending *p);
 
 /* ---- Forwarding requests to the leader (forward.c) ------------------------------------------- */
 
-/* The first enum is the first byte of a frame. The second is the outcome that follows each request
- * number in FRAME_RESPONSES. */
+/* FRAME_* is the first byte of a frame and gives its kind. In a FRAME_RESPONSES frame, each request
+ * number is followed by an OUTCOME_* byte, which says whether the request succeeded, failed or
+ * reached a node that is not the leader. */
 enum { FRAME_REQUESTS = 1, FRAME_RESPONSES = 2 };
 enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 
-/* No request has this number. An OUTCOME_OK record with it holds the facts of the next record. */
+/* No request has this number. A record with this number carries the metadata
+ * (command/answer_facts.h) of the response in the next record. */
 #define FACTS_NUMBER 0
 
 #define FORWARD_ROLES_MAX  64 /* Maximum number of roles sent for one user. */
@@ -76,7 +78,7 @@ void forwarding_free(struct forwarding *f);
 
 /* Adds the request to the next frame and keeps it until the leader responds. */
 void forward_send(struct pending *p);
-void forward_flush(struct service *s); /* Sends that frame. */
+void forward_flush(struct service *s); /* Sends the frame of buffered requests to the leader. */
 /* Moves all forwarded requests back to s->queue. Called when the leader changes. */
 void forward_requeue_all(struct service *s);
 /* Sends requests again if they could not be sent or their response is overdue. */
@@ -94,13 +96,14 @@ void forwarded_free(struct service *s);
 
 /* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
 
-/* Compatibility with a leader before version 0.3.0, which sends no facts with its responses. This
- * is the only code that recovers facts from a response's JSON or message. It runs only during an
- * upgrade. */
+/* Compatibility with a leader before version 0.3.0, which sends no metadata ("facts", see
+ * command/answer_facts.h) with its responses. This is the only code that recovers it from a
+ * response's JSON or message. It runs only during an upgrade. */
 
 /* Appends to `facts` what a current leader would have sent with this successful response. */
 void old_leader_result(struct buf *facts, struct span json);
-/* Does the same for an error. `code` is an enum error_code. */
+/* Appends to `facts` what a current leader would have sent with this error. `code` is an enum
+ * error_code. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields);
 

@@ -25,7 +25,7 @@ struct response_group {
 };
 
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind);
-void response_group_free(struct response_group *g); /* The group must be empty. */
+void response_group_free(struct response_group *g); /* Frees a group, which must be empty. */
 /* These functions add a request to the group, with a copy of its response or error. */
 void response_group_add(struct response_group *g, struct pending *p,
                         const struct policy_response *a);

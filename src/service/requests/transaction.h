@@ -32,7 +32,8 @@ void transaction_put_command(struct buf *b, const struct span *argv, size_t argc
  *                     byte string: the command's JSON, or its error as error_format() writes it */
 enum { TRANSACTION_BROKEN, TRANSACTION_HELD, TRANSACTION_RAN };
 
-/* Returns whether this error of a transaction means that the leader does not support them. */
+/* Returns whether a transaction that failed with `code` was rejected because the leader is too old
+ * to support transactions. */
 static inline bool transaction_is_unsupported(int code)
 {
     return code == ERR_BADARG || code == ERR_NOTFOUND;
@@ -42,8 +43,8 @@ static inline bool transaction_is_unsupported(int code)
 struct pending;
 struct batch;
 bool pending_is_transaction(const struct pending *p);
-/* Checks the guards inside the open batch. If they hold, it puts the commands at the front of the
- * queue, and responds once all of them have their responses. */
+/* Checks, inside the open batch, that the watched events are unchanged. If they are, it puts the
+ * transaction's commands at the front of the queue, and responds once all of them have finished. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p);
 
 #endif

@@ -71,7 +71,8 @@ struct transport_peer;
 struct recorder *recorder_new(struct service *s, struct env *env, const char *dir);
 /* Stops the timers and writes the buffered records with one last background job. */
 void recorder_stop(struct recorder *r);
-void recorder_free(struct recorder *r); /* Call only after that job has finished. */
+/* Frees the recorder. The job that recorder_stop() started must have finished. */
+void recorder_free(struct recorder *r);
 /* Copies a rejection into the buffer. It never blocks or fails; if the buffer is full, the record
  * is dropped. */
 void recorder_add(struct recorder *r, const struct rejection_record *one);
@@ -95,7 +96,8 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
 /* Records that policy `version` failed and logs the location, at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e);
-/* Does the same for a plugin, and stores its name as the location. */
+/* Records that a plugin failed and logs the error's FILE:LINE, at a limited rate. The plugin's name
+ * is stored in `location`. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e);
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);

@@ -17,7 +17,8 @@ struct event_state {
     bool newest;        /* It is a linearizable read, so it includes all earlier commits. */
     struct error error; /* The code is 0 on success. */
     uint64_t index;
-    /* Makes the read a session read, so it is no older than any response this node has sent. */
+    /* Passed as the request's `seen_index`, so that the state is no older than any response that
+     * this node has sent. */
     uint64_t seen_index;
     struct buf json;
     struct request request;
@@ -33,7 +34,8 @@ struct event_state {
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared);
 void event_state_release(struct event_state *st);
-void event_states_free(struct event_state **all); /* All readers must be closed. */
+/* Frees all cached states. All readers must be closed first. */
+void event_states_free(struct event_state **all);
 
 /* Removes a reader from its state's list of waiting readers and calls its callback. */
 void event_reader_wake(struct event_reader *r);
