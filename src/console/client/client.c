@@ -72,8 +72,8 @@ void client_addresses_free(char **list)
 
 bool client_names_file(const char *arg) { return arg[0] == '@' && arg[1] != 0 && arg[1] != '@'; }
 
-/* Returns true if the bytes are a binary spreadsheet file. That includes the compound files of .xls
- * and of encrypted workbooks, which the plan reader rejects with an explanation. */
+/* Returns true if the bytes are a binary spreadsheet file. That includes .xls files and encrypted
+ * workbooks, so that the seating plan reader can explain why it does not support them. */
 static bool is_workbook(struct span bytes)
 {
     if (bytes.len < 4) {
@@ -452,7 +452,8 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     for (size_t i = 0; i < argc; i++) {
         (*texts)[total] = argv[i].data;
         (*lens)[total++] = argv[i].len;
-        /* The ID goes first, because a later `--` would end the options. */
+        /* The ID goes directly after the command name, because a later `--` would end the
+         * options. */
         if (i == 0 && !has_id) {
             (*texts)[total] = "--request";
             (*lens)[total++] = strlen("--request");

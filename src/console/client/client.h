@@ -94,8 +94,8 @@ struct span client_prompt(const struct client *c);
 /* Returns how many milliseconds the prompt request of client_poll() has been waiting for its reply,
  * or 0 if none is pending. */
 uint64_t client_prompt_wait_ms(const struct client *c);
-/* Runs a command without arguments, such as `commands`, on the current node. It uses a short
- * timeout and does not retry. */
+/* Runs the command `word`, such as `commands`, without arguments on the current node, and appends
+ * its response to `json`. It uses a short timeout and does not retry. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
 /* Requests completions for `line`, the text up to the cursor, and stores them in `json` (see
  * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. */

@@ -13,8 +13,8 @@
 /* The size of a request ID from client_make_id(), including its NUL. */
 #define CLIENT_ID_BYTES  33
 
-/* The silence after which a live command (watch, log --follow) considers its node dead. A healthy
- * node sends a `resume` frame every 5 s. */
+/* A streaming command (watch, log --follow) considers its node dead if it receives nothing for this
+ * long. A healthy node sends a `resume` frame every 5 s. */
 #define CLIENT_LIVE_SILENCE_MS 15000
 
 struct client {

@@ -22,8 +22,8 @@
 
 #define COMPLETE_MS     1500
 #define SESSION_MS      10000
-/* The silence after which a request goes to another node. It is longer than an election, and longer
- * than any response takes while there is a leader. */
+/* A request goes to another node if the current one sends nothing for this long. It is longer than
+ * an election, and longer than any response takes while there is a leader. */
 #define SILENCE_MS      10000
 /* Retries are reported to the user only after this time, so that a normal election stays
  * unnoticed. */
@@ -91,8 +91,8 @@ static bool is_last_reply(const redisReply *r)
     return r->type == REDIS_REPLY_ERROR || span_is(reply_text(r, 0), "done");
 }
 
-/* Consumes a reply that belongs to a prompt request or an abandoned stream. Returns false if it
- * belongs to neither. */
+/* Consumes a reply that the caller is not waiting for: the reply to USHER.PROMPT, or output of an
+ * earlier request that timed out. Returns false for any other reply. */
 static bool consume_background_reply(struct client *c, const redisReply *r)
 {
     /* Streams never contain plain strings. */
@@ -237,8 +237,8 @@ int client_session(struct client *c, struct error *e) { return open_session(c, S
 
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
-/* Stores the arguments of a `resume` frame, with which a live command can continue on another node.
- * Returns false for any other frame. */
+/* Stores the arguments in a `resume` frame, with which a command such as `watch` can continue on
+ * another node. Returns false for any other frame. */
 static bool store_resume_frame(struct client *c, struct wait *w, const redisReply *r)
 {
     if (!span_is(reply_text(r, 0), "resume")) {
@@ -472,8 +472,8 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
     return total;
 }
 
-/* Restarts an interrupted streaming command on the current connection, with the arguments that the
- * last node provided. */
+/* Restarts an interrupted streaming command on the current connection, with the arguments from the
+ * previous node's last `resume` frame. */
 static int resume_once(struct client *c, const struct client_hooks *hooks, struct buf *json,
                        struct error *e)
 {
@@ -496,8 +496,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     return code;
 }
 
-/* Resumes a live command on the next node that responds, and does so again whenever that node
- * fails. It gives up if no node is usable within the client's timeout. */
+/* Continues a streaming command such as `watch` on the next node that responds, and does so again
+ * whenever that node fails. It gives up if no node is usable within the client's timeout. */
 static int resume_live_command(struct client *c, const struct client_hooks *hooks, struct buf *json,
                                struct error *e)
 {
@@ -521,8 +521,8 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
     return code;
 }
 
-/* Resumes a live command that was started from a console line. It then runs outside a session, so
- * Ctrl-C cancels it by closing the connection. */
+/* Continues a streaming command such as `watch`, which was started from a console line, on another
+ * node. It then runs outside a session, so Ctrl-C cancels it by closing the connection. */
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks closing_hooks = *hooks;
@@ -604,6 +604,8 @@ bool client_reconnect(struct client *c, struct error *e)
     return open_session(c, COMPLETE_MS, e) == 0;
 }
 
+/* Reads pending replies without blocking, and returns whether the client is connected. If `ask` is
+ * true, it also requests new data for the prompt. */
 bool client_poll(struct client *c, bool ask)
 {
     struct error e;
@@ -675,6 +677,8 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
     return code;
 }
 
+/* Runs the command `word` without arguments, with a short timeout and no retry, and appends its
+ * response to `json`. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e)
 {
     struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };

@@ -99,8 +99,8 @@ static void set_file_field(lua_State *L, const char *key, const char *name)
     lua_setfield(L, -2, key);
 }
 
-/* Pushes the table that lua/console/offline_help.lua works from: the commands, the usage, the
- * codecs and two source files. */
+/* Pushes the input table for lua/console/offline_help.lua. It has the command definitions, the
+ * usage text, the codecs, and the source text of the `help` and `complete` commands. */
 static void push_source(lua_State *L, const struct helper_call *c)
 {
     lua_createtable(L, 0, 3);
@@ -147,7 +147,8 @@ static int call_helper(lua_State *L)
     return 0;
 }
 
-/* Calls a function of lua/console/offline_help.lua in a new Lua state, and prints its output. */
+/* Calls `function` of lua/console/offline_help.lua in a new Lua state, and prints its output. The
+ * function receives `text`, which may be NULL, and the JSON in `answer`, which may be empty. */
 static int print_from(const char *function, const char *text, struct span answer, struct error *e)
 {
     struct buf commands = BUF_INIT;

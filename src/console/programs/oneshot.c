@@ -111,9 +111,10 @@ static bool has_limit(size_t argc, const struct span *argv)
     return false;
 }
 
-/* Returns the list's last row if it marks a truncated list, as {"more":true,"next":"orders --after
- * ..."} does, or an empty span. `json` ends with `page`. Only that page is parsed, so that the
- * total cost stays linear. */
+/* Returns the element that ends a truncated list, such as {"more":true,"next":"orders --after
+ * ..."}, as a span into `json`. The span is empty if the list is complete. `page` is the newest
+ * page, which has been appended to `json`. Only that page is parsed, so that the total cost stays
+ * linear. */
 static struct span find_marker(const struct buf *json, struct span page)
 {
     struct span last = json_last_element(page), more;
@@ -225,8 +226,9 @@ static void put_args_json(const struct arguments *args, size_t count, struct buf
     buf_put_u8(out, ']');
 }
 
-/* Runs the command on the node and fetches all pages of its response. Some commands may still take
- * effect after Ctrl-C. For those, line_help.lua has an explanation, which replaces the error. */
+/* Runs the command on the node and fetches all pages of its response. If the user presses Ctrl-C
+ * during a command that may still take effect, the error is replaced by an explanation from
+ * line_help.lua. */
 static int run_command(struct render *render, struct client *client, struct client_hooks hooks,
                        const struct arguments *args, struct buf *json, struct error *e)
 {
@@ -328,7 +330,8 @@ static void show_response(struct render *render, const struct buf *json)
     }
 }
 
-/* `doctor` exits with status 1 if a check reports an error, so that monitoring tools can run it. */
+/* Returns true if `command` is `doctor` and one of its checks reports an error. The process then
+ * exits with status 1, which monitoring tools can detect. */
 static bool found_errors(const char *command, const struct buf *json)
 {
     if (strcmp(command, "doctor") != 0) {
@@ -381,7 +384,9 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
         struct error
-            other; /* The node's error is preferred, because it also knows the policy's commands. */
+            /* If there is no offline help either, the node's error is kept, because the node also
+             * knows the policy's commands. */
+            other;
         code = offline_help(argc == 2 ? argv[1] : NULL, &other) == 0 ? 0 : code;
         e = e.code == ERR_UNREACHABLE ? other : e;
     }

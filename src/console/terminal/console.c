@@ -192,8 +192,8 @@ static bool run_backup(struct console *c, int *status, struct error *e)
     return is_backup;
 }
 
-/* Prints the help for a shell subcommand, as in `help bench`, because the node does not know those.
- * Returns whether it printed anything. */
+/* For a line such as `help bench`, prints the help for that subcommand of `usher`, which the node
+ * does not know. Returns whether it printed anything. */
 static bool show_program_help(struct console *c)
 {
     struct buf topic = BUF_INIT;
@@ -232,9 +232,9 @@ static bool load_commands(struct console *c, struct error *e)
     return loaded;
 }
 
-/* Adds a hint to the error of a line that starts with the name of a shell subcommand. A cluster
- * command may have the same name, so the line is checked again after the command definitions are
- * loaded. */
+/* If a line failed and starts with a subcommand of `usher`, adds a hint that it must be run from
+ * the shell. A cluster command may have the same name, so the line is checked again after the
+ * command definitions are loaded. */
 static void hint_at_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
@@ -297,9 +297,10 @@ static void put_quoted(struct span text, struct buf *out)
     buf_put_u8(out, '"');
 }
 
-/* Appends the line from *at through the `@FILE` argument `word`, replacing that argument with the
- * file's text, and advances *at. `place` has the argument's start and end positions. If it ends
- * with " id", an unreadable file leaves the argument unchanged. */
+/* Copies `line` to `out` from offset *at through the `@FILE` argument in `word`, with the file's
+ * text in place of that argument, and advances *at. `place` is the text "START END" or "START END
+ * id", which gives the argument's one-based position. With "id", the argument is copied unchanged
+ * if the file cannot be read. */
 static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -463,8 +464,8 @@ static int begin_redirection(struct console *c, struct span *line, struct buf *r
     return code;
 }
 
-/* Closes the file of `> FILE`, if any. Its old text is removed unless the statement failed without
- * output. */
+/* Closes the file of a `> FILE` redirection, if there is one, and truncates it to the new output.
+ * If the statement failed and printed nothing, the file keeps its old contents. */
 static void end_redirection(struct console *c, bool failed)
 {
     if (c->output == NULL) {
@@ -494,6 +495,8 @@ static double monotonic_ms(void)
     return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
+/* Adds one input line to the current statement and runs it, handling `> FILE` redirection and
+ * timing. An incomplete statement is kept for the next line. */
 void console_feed(struct console *c, struct span line)
 {
     struct buf rest = BUF_INIT;

@@ -22,6 +22,8 @@ static void on_interrupt(int number)
     errno = saved;
 }
 
+/* Starts counting Ctrl-C presses. If `guard` is true, SIGTSTP and SIGQUIT are ignored too. Returns
+ * false if the wakeup pipe cannot be created. */
 bool interrupt_catch(bool guard)
 {
     struct sigaction on = { .sa_handler = on_interrupt }, ignore = { .sa_handler = SIG_IGN };

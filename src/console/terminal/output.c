@@ -17,6 +17,7 @@
 
 static bool optional;
 
+/* Opens /dev/null on each closed standard descriptor, so that no socket gets its number. */
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {

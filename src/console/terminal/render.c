@@ -54,7 +54,8 @@ static void store_module(lua_State *L, const char *name)
     lua_setfield(L, LUA_REGISTRYINDEX, name);
 }
 
-/* Implements list(folder), which returns the names in a folder. Those of folders end with "/". */
+/* Implements the Lua function list(folder), which returns the names in a folder. The names of
+ * subfolders end with "/". */
 static int list_folder(lua_State *L)
 {
     DIR *folder = opendir(luaL_checkstring(L, 1));
@@ -82,7 +83,8 @@ static int builtin_source(lua_State *L)
     return 1;
 }
 
-/* Sets the field `native` of line_help.lua: the JSON library and the functions above. */
+/* Sets the field `native` of line_help.lua to a table with the JSON library and the Lua functions
+ * list() and source(). */
 static void open_native(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "list", list_folder },
@@ -284,6 +286,7 @@ static void print_job(struct render *r, const struct render_job *job, const char
     lua_settop(r->L, top);
 }
 
+/* Records the first word of `line` as the command whose responses are printed next. */
 void render_command(struct render *r, struct span line)
 {
     size_t len = 0;
@@ -418,8 +421,8 @@ struct line_help_call {
     bool found;
 };
 
-/* Makes the call that argument 1 describes, and copies its two results. It runs in a protected
- * call. */
+/* Calls the line_help.lua function that the struct line_help_call in argument 1 names, and copies
+ * its two results. It runs in a protected call. */
 static int line_help_protected(lua_State *L)
 {
     struct line_help_call *a = lua_touserdata(L, 1);
@@ -464,6 +467,8 @@ static bool call_line_help(struct render *r, struct line_help_call *a)
     return a->found;
 }
 
+/* Calls `function` of lua/console/line_help.lua with string arguments, and stores its first two
+ * results as text. Returns false if it fails or its first result is nil or false. */
 bool render_line_help(struct render *r, const char *function, const struct span *args, size_t count,
                       struct buf *first, struct buf *second)
 {
@@ -471,6 +476,8 @@ bool render_line_help(struct render *r, const char *function, const struct span 
     return call_line_help(r, &a);
 }
 
+/* Calls a function of line_help.lua like render_line_help(), but decodes the first argument from
+ * JSON. */
 bool render_line_help_json(struct render *r, const char *function, const struct span *args,
                            size_t count, struct buf *first, struct buf *second)
 {

@@ -10,9 +10,9 @@
 
 /* ---- interrupt.c: Ctrl-C ---- */
 
-/* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. With `guard`,
- * Ctrl-Z and Ctrl-\ are ignored too, because the process is a node. Returns false if the pipe
- * cannot be created. */
+/* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. If `guard` is
+ * true, Ctrl-Z and Ctrl-\ are ignored, so that they cannot suspend or kill a node in the same
+ * process. Returns false if the pipe cannot be created. */
 bool interrupt_catch(bool guard);
 void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */

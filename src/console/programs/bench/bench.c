@@ -88,7 +88,7 @@ static void remove_events(const struct bench *b, struct client *client)
         char chart[64];
         (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
         const struct span words[] = { span_of("remove-chart"), span_of(chart) };
-        /* This fails below feature level 2, and the chart remains. */
+        /* Below feature level 2, the cluster rejects this command and keeps the chart. */
         (void)client_call(client, 2, words, &response, &e);
     }
     buf_free(&response);

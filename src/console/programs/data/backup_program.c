@@ -25,7 +25,8 @@
 #include "console/programs/offline.h"
 
 #define TRIES_PER_NODE   2
-/* The node may first have to confirm a read index and write a snapshot. */
+/* This timeout is long because the node may have to catch up with the leader and write a snapshot
+ * before its first reply. */
 #define REPLY_TIMEOUT_MS 30000
 
 struct backup_copy {
@@ -389,6 +390,8 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
     return rc;
 }
 
+/* If the console line is `backup FILE`, downloads the backup, stores the error code in *code and
+ * returns true. Returns false for any other line. */
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e)
 {

@@ -20,8 +20,8 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
                     const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
                     struct error *e);
 
-/* Runs a console line with backup_download() and stores the result in *code. Returns false if the
- * line is not `backup FILE`. */
+/* If the console line is `backup FILE`, runs backup_download(), stores its result in *code and
+ * returns true. Returns false for any other line. */
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e);
 

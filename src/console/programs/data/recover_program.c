@@ -151,9 +151,9 @@ static int fetch_status(const struct recovery *r, const char *address, struct bu
     return rc;
 }
 
-/* Determines whether a member is running at its address. A node that cannot be identified (it needs
- * another password, or is paused) is assumed to be the member, because two majorities would corrupt
- * the cluster. */
+/* Determines whether a member is running at its address, and sets *last to its last log index if it
+ * reports one. A node that cannot be identified (it needs another password, or is paused) is
+ * assumed to be the member, because two majorities would corrupt the cluster. */
 static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
                                int64_t *last)
 {
@@ -180,7 +180,8 @@ static enum probe probe_member(const struct recovery *r, const struct recover_me
                : PROBE_OTHER_NODE;
 }
 
-/* Describes the result of probing a member, to follow its address in a sentence. */
+/* Returns a phrase that describes the result of probing a member, such as "is not running". It is
+ * printed after the member's address. */
 static const char *probe_text(enum probe a)
 {
     switch (a) {

@@ -269,7 +269,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
     uint64_t deadline = client_now_ms() + DEMO_START_MS;
     for (size_t i = 0; i <= d->config.nodes_count;) {
-        /* The final NULL opens the client that is returned. */
+        /* After the last node, `address` is NULL, which opens the client for the whole cluster. */
         const char *address = d->config.nodes[i];
         int code = check_alive(d, e);
         if (code != 0) {

@@ -43,6 +43,8 @@ static struct {
     char pending[NOTICES][MESSAGE_BYTES]; /* "" if nothing is pending */
 } notify;
 
+/* Makes log lines start with their syslog priority if stderr is connected to the systemd
+ * journal. */
 void notify_mark_log(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -148,6 +150,7 @@ static void listen_for(uv_signal_t *handle, uv_signal_cb cb, int number)
     uv_unref((uv_handle_t *)handle);
 }
 
+/* Tells systemd that the node is ready, and starts reporting its role, reloads and shutdown. */
 void notify_serve(struct node *node, const char *address)
 {
     if (getenv("NOTIFY_SOCKET") == NULL) {

@@ -16,19 +16,20 @@
 #include "console/terminal/render.h"
 #include "policy/policy.h"
 
-#define CHECKED_ID       "plan" /* of the chart and the event that `check` creates */
-#define OPTION_WORDS_MAX 6      /* --hall, --sheet and --columns, each with a value */
+#define CHECKED_ID       "plan" /* The ID of the chart and of the event that `check` creates. */
+#define OPTION_WORDS_MAX 6      /* Space for --hall, --sheet and --columns, each with a value. */
 
 /* ---- The command line ---- */
 
 struct plan_request {
     bool import;
     const char *id, *path;
-    struct span options[OPTION_WORDS_MAX]; /* passed on to add-chart */
+    struct span options[OPTION_WORDS_MAX]; /* The options that are passed on to add-chart. */
     size_t options_count;
 };
 
-/* Returns how many words the option that starts with `word` has, or 0 if it is not an option. */
+/* Returns the number of arguments that the option `word` occupies: 2 for --NAME VALUE and 1 for
+ * --NAME=VALUE. Returns 0 if `word` is not an option of `usher plan`. */
 static int option_words(const char *word)
 {
     static const char *const names[] = { "--hall", "--sheet", "--columns" };
@@ -41,7 +42,8 @@ static int option_words(const char *word)
     return 0;
 }
 
-/* Returns false if the words are neither `check FILE` nor `import ID FILE`, with options. */
+/* Parses `check FILE` or `import ID FILE`, with their options, into `r`. Returns false for any
+ * other arguments. */
 static bool parse_request(int argc, char **argv, struct plan_request *r)
 {
     const char *words[3] = { "" };
@@ -105,7 +107,7 @@ static void draft_close(struct draft *d)
     registry_free(d->registry);
 }
 
-/* Runs one command and leaves its response in d->answer. */
+/* Runs one command against the private store, and leaves its response in d->answer. */
 static int draft_run(struct draft *d, size_t count, const struct span *words, struct error *e)
 {
     const struct policy_user user = { .access = ACCESS_ADMIN };
@@ -154,7 +156,8 @@ static void put_count(struct buf *out, uint32_t count, const char *noun, const c
     buf_printf(out, "%u %s%s%s", count, noun, count == 1 ? "" : "s", then);
 }
 
-/* Appends the `notes` of add-chart's response, one per line. */
+/* Appends the warnings about a seating plan, one per line, or "No warnings." They come from the
+ * `notes` in the response of add-chart. */
 static void put_doubts(struct buf *out, struct span response)
 {
     struct json_scan scan;
@@ -172,7 +175,8 @@ static void put_doubts(struct buf *out, struct span response)
     json_scan_free(&scan);
 }
 
-/* Appends the text that `check` ends with. d->answer must be the response of add-chart. */
+/* Appends the summary that `usher plan check` prints last: the numbers of seats, rows, sections and
+ * areas, and the warnings. d->answer must be the response of add-chart. */
 static void put_summary(struct buf *out, const struct draft *d)
 {
     const struct chart *chart = store_chart(d->store, span_of(CHECKED_ID));
@@ -214,7 +218,8 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
     return code;
 }
 
-/* Checks whether the cluster's policy defines a command `plan`, which wins over this program. */
+/* Returns true if the cluster defines its own command `plan`, which takes precedence over `usher
+ * plan`. */
 static bool cluster_has_plan(struct client *client)
 {
     const struct span words[] = { span_of("help"), span_of("plan") };
@@ -236,14 +241,18 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     if (code == 0) {
         buf_put_str(&plan, "{\"encoded\":\"");
         base64_put(&plan, chart_encoded(store_chart(d->store, span_of(r->id))));
-        buf_put_str(&plan, "\",\"answer\":"); /* The cluster returns its notes. */
+        /* The local response is sent too, so that the cluster's response can repeat its
+         * warnings. */
+        buf_put_str(&plan, "\",\"answer\":");
         buf_put(&plan, d->answer.json.data, d->answer.json.len);
         buf_put_u8(&plan, '}');
         const struct span words[] = { span_of("add-chart"), span_of(r->id), span_of("--"),
                                       buf_span(&plan) };
         code = plan.failed ? error_set(e, ERR_NOMEM, "out of memory")
                            : client_call(client, 4, words, &json, e);
-        if (code == ERR_BADARG) { /* This release has just accepted the same ID and chart. */
+        /* The local VM has just accepted the same ID and chart, so the cluster is probably
+         * older. */
+        if (code == ERR_BADARG) {
             error_hint(e, "if the cluster runs an older release, use add-chart with a JSON plan");
         }
     }

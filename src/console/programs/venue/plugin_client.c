@@ -138,7 +138,8 @@ static int evaluate_in_empty_store(struct policy *p, const struct call *call,
     return rc;
 }
 
-/* Loads a plugin as a node would, and fills `response` with what it asks for. */
+/* Loads a plugin in a local VM as a node would, and fills `response` with its name, version and
+ * requested permissions. `word` is the folder's path, for error messages. */
 static int check_locally(const char *word, struct span source, struct policy_response *response,
                          struct error *e)
 {
@@ -173,7 +174,9 @@ static void print_list(FILE *out, struct span response, const char *member, cons
     bool is_list = json_next(&scan) == JSON_LIST;
     for (; is_list && json_next(&scan) == JSON_STRING; heading = "") {
         (void)fprintf(out, "%s  - ", heading);
-        for (size_t i = 0; i < scan.text.len; i++) { /* The plugin must not control the terminal. */
+        /* Replace control characters, so that a plugin cannot send escape sequences to the
+         * terminal. */
+        for (size_t i = 0; i < scan.text.len; i++) {
             unsigned char c = (unsigned char)scan.text.data[i];
             (void)fputc(c < ' ' || c == 0x7f ? '?' : c, out);
         }
@@ -182,8 +185,8 @@ static void print_list(FILE *out, struct span response, const char *member, cons
     json_scan_free(&scan);
 }
 
-/* Prints the plugin's name, its version and its permissions, given a response of
- * `install-plugin`. */
+/* Prints a plugin's name, version and requested permissions from a response of `install-plugin`.
+ * `state` is a phrase, such as "is valid", that is printed after the version. */
 static void print_permissions(FILE *out, struct span response, const char *state)
 {
     char name[ID_BYTES_MAX] = "", version[256] = "";
@@ -282,7 +285,9 @@ static int confirm_installation(struct error *e)
     return yes ? 0 : error_set(e, ERR_DENIED, "nothing was installed");
 }
 
-/* Runs steps 2 to 4 with the user's arguments, and leaves the response in `json`. */
+/* Installs a plugin on the cluster. It sends a dry run, shows the requested permissions, prompts
+ * for confirmation unless --yes was given, and then sends the real command. The last response is
+ * left in `json`. */
 static int send_installation(struct client *c, struct span source, int argc, char **argv,
                              struct buf *json, struct error *e)
 {
@@ -337,7 +342,8 @@ static int install_program(struct client *c, const char *format, int argc, char 
     if (rc == 0) {
         rc = read_source(argv[0], &source, &e);
     }
-    if (rc == 0 && !is_shipped(argv[0])) { /* The leader installs its own copy of a shipped one. */
+    /* A shipped plugin is not checked here, because the leader installs its own copy. */
+    if (rc == 0 && !is_shipped(argv[0])) {
         rc = check_locally(argv[0], buf_span(&source), &checked, &e);
     }
     if (rc == 0 && !is_shipped(argv[0]) && !is_option_given(argc, argv, "--no-test")) {

@@ -40,12 +40,13 @@ static void make_parents(char *path, size_t from)
 {
     for (char *slash = strchr(path + from, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = 0;
-        (void)mkdir(path, 0777); /* A failure shows when the file is opened. */
+        (void)mkdir(path, 0777); /* If this fails, opening the file reports the error. */
         *slash = '/';
     }
 }
 
-/* Writes a built-in file to `path`. Unless `name` is NULL, it replaces TEMPLATE_NAME. */
+/* Writes a built-in file to `path`, which must not exist. If `name` is not NULL, each TEMPLATE_NAME
+ * in the text is replaced by it. Returns false on failure. */
 static bool write_file(const char *path, const struct embed_file *file, const char *name)
 {
     FILE *out = fopen(path, "wxe");
@@ -62,7 +63,8 @@ static bool write_file(const char *path, const struct embed_file *file, const ch
     return fclose(out) == 0 && written;
 }
 
-/* Copies the built-in files whose names start with `prefix` into an existing folder. */
+/* Copies the built-in files whose names start with `prefix` into an existing folder. If `name` is
+ * not NULL, it is substituted for TEMPLATE_NAME in their text. */
 static int copy_built_in(const char *prefix, const char *folder, const char *name, struct error *e)
 {
     char path[PATH_MAX];

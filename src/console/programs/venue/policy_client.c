@@ -392,9 +392,10 @@ static bool confirm_rejections(void)
     return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* Replays recent requests against the new policy and prints the result on stderr. Returns whether
- * to deploy it. If it would reject requests that succeeded, `ask` is true and there is a terminal,
- * the user must confirm. A rehearsal that cannot run does not prevent the deployment. */
+/* Replays recent requests against the new policy, prints the result on stderr, and returns whether
+ * to deploy the policy. If it would reject requests that succeeded, the user is prompted, provided
+ * that `ask` is true and there is a terminal. If the replay cannot run, the deployment
+ * continues. */
 static bool deploy_rehearse(struct client *c, struct render *r, struct span bundle_json, bool ask)
 {
     const struct span words[] = { span_of("policy"), span_of("rehearse"), bundle_json,
@@ -479,9 +480,10 @@ const char *author_name(void)
     return p != NULL && text_is_id(span_of(p->pw_name)) ? p->pw_name : "somebody";
 }
 
-/* Sends `deploy-policy` or `rollback-policy` directly, because unlike a node command it can be
- * retried with its request ID. It appends the user's arguments and defaults for --expect and
- * --author to `words`, which needs space for argc + 4 more entries. */
+/* Sends the `deploy-policy` or `rollback-policy` command that `words` starts with. It first appends
+ * the user's arguments and defaults for --expect and --author, so `words` needs space for argc + 4
+ * more entries. The node command `policy` is not used, because it cannot be retried with a request
+ * ID. */
 static int send_change(struct policy_session *s, struct span *words, size_t count, int argc,
                        char **argv, struct error *e)
 {
@@ -565,8 +567,8 @@ static int rollback_program(const struct console_options *o, int argc, char **ar
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Runs `policy diff`, `rehearse` or `profile` on the node, with the bundle read from `path` in
- * place of the path. */
+/* Runs `policy diff`, `rehearse` or `profile` on the node. The policy's files are read from `path`
+ * and sent as the first argument. */
 static int run_with_bundle(const struct console_options *o, const char *verb, const char *path,
                            int argc, char **argv)
 {
@@ -680,6 +682,8 @@ static bool is_policy_line(size_t n, char **words)
     return false;
 }
 
+/* Runs a console line that needs local files, such as `policy deploy PATH`, in a child process, and
+ * stores its exit status. Returns false for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];

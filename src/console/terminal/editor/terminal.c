@@ -220,7 +220,8 @@ static void handle_line(struct terminal *t, struct span line)
     buf_free(&whole);
 }
 
-/* Returns whether the session has a variable named `edit`, which takes precedence over the line. */
+/* Returns whether the session has a Lua variable named `edit`. If so, a line that says `edit`
+ * refers to that variable and does not open the editor. */
 static bool has_edit_variable(struct terminal *t)
 {
     struct buf text = BUF_INIT;

@@ -65,7 +65,8 @@ bool terminal_update_prompt(struct terminal *t)
     return true;
 }
 
-/* Computes the hint for the current line, truncated to the free space. */
+/* Computes the argument hint for the current line, truncated to the free space. Returns true if it
+ * has changed. */
 bool terminal_update_hint(struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -146,7 +147,8 @@ void terminal_erase(const struct terminal *t)
     (void)fflush(stdout);
 }
 
-/* Erases the line first, because libedit assumes that the cursor is on the line's first row. */
+/* Redraws the prompt and the line. It erases them first, because libedit assumes that the cursor is
+ * on the line's first row. */
 void terminal_redraw(struct terminal *t)
 {
     terminal_erase(t);
