@@ -84,7 +84,7 @@ static int run_script(const struct console_options *co, int argc, char **argv)
         at++;
     }
     if (at < argc) {
-        /* includes the terminating NULL */
+        /* The terminating NULL is moved too. */
         memmove(argv + at, argv + at + 1, (size_t)(argc - at) * sizeof *argv);
         argc--;
     }
