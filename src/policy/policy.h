@@ -130,9 +130,9 @@ typedef bool policy_transaction_cb(void *arg, const char *command, struct span e
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg);
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
- * waiting lists. Pass `begin` at the start of a minute; otherwise it resumes where the last call
- * stopped. Transactions are reported as in policy_expire(). Returns true when the minute's work is
- * complete. */
+ * waiting lists. Set `begin` to true at the start of a minute; otherwise it resumes where the last
+ * call stopped. Transactions are reported as in policy_expire(). Returns true when the minute's
+ * work is complete. */
 #define POLICY_TICK_MS 60000
 #define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,

@@ -91,7 +91,8 @@ static const uint8_t *roles_of(struct direct_command *cache, const struct comman
     return cache->role;
 }
 
-/* Copies one argument into `d`. Returns false if it needs the Lua command. */
+/* Copies one argument of `book` or `hold` into `d`. Returns false if the fast path cannot handle
+ * the argument, in which case the Lua command must run. */
 static bool read_value(struct store *s, struct direct_call *d, enum argument_role role,
                        const struct call_value *v)
 {

@@ -8,7 +8,8 @@
 
 #include "policy/vm/vm.h"
 
-/* What the fast path does with each argument of a command, matched by name once per definition. */
+/* Caches the meaning of each argument of `book` or `hold`, so that the fast path (direct_take.c)
+ * compares argument names only once per command definition. */
 #define DIRECT_ARGS_MAX 16
 struct direct_command {
     const struct command_def *def; /* The definition that `role` describes, or NULL. */
@@ -49,8 +50,11 @@ struct policy_engine {
     struct direct_command direct_book, direct_hold; /* Reset whenever the definitions change. */
     char expiring[ID_BYTES_MAX];                    /* ID of the order being expired. */
     size_t expiring_len;
-    size_t hook_turn; /* Whose `expire` or `tick` hook runs: 0 for the policy, then each plugin. */
-    char round[KV_KEY_BYTES_MAX]; /* Key of the waiting list round that was continued last. */
+    /* Selects whose `expire` or `tick` hook runs next: 0 for the policy's, and n for that of the
+     * nth plugin that has the hook. */
+    size_t hook_turn;
+    /* The key of the partly served waiting list that was continued last. */
+    char round[KV_KEY_BYTES_MAX];
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
     size_t tick_cursor_len;
@@ -66,8 +70,9 @@ static inline struct policy_engine *engine_of(struct policy *p)
  * raises. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e);
 
-/* Runs `f` for a hook that has no client, with `hook_turn` set to `turn`. If it fails, this undoes
- * its effects and saves the error for policy_failed(). */
+/* Runs `f`, which calls a hook outside of any client request. `turn` is stored in `hook_turn` to
+ * select the policy or a plugin. If `f` fails, this undoes its effects and saves the error for
+ * policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn);
 
 /* Begins a call, which invalidates the objects of the previous one and clears the read-only and

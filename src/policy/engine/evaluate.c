@@ -69,7 +69,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    /* The request was forwarded by a node on which the command is not defined by a script. */
+    /* The node that forwarded the request took it for a transaction command, but on this node a
+     * script defines a command with that name. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
         return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
@@ -199,8 +200,8 @@ static void put_stored_result(const struct policy *p, struct store *s, const str
     }
 }
 
-/* Records whether the command defines `again`, the function that rebuilds its earlier
- * responses. */
+/* Sets the engine's `has_again_function` to whether the current command defines `again`, the Lua
+ * function that rebuilds the response to a repeated request. */
 static int find_again(lua_State *L)
 {
     struct policy *p = vm_of(L);

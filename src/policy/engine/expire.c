@@ -25,7 +25,7 @@ static int run_expire_hook(lua_State *L)
 
 static int expire_entry(lua_State *L) { return engine_catch_errors(L, run_expire_hook); }
 
-/* Releases the codes that the expired order was using. */
+/* Makes the discount and presale codes that the expired order was using available again. */
 static int free_codes(lua_State *L)
 {
     object_push_order(L, expiring_id(vm_of(L)));
@@ -62,8 +62,8 @@ static bool is_partly_paid(struct policy *p)
     return o != NULL && !order_live(o) && order_account(p->store, o).paid > 0;
 }
 
-/* Records that the payments of an expired hold are owed back. If a `refund` hook fails, the refund
- * is recorded without hooks, because the money is owed in any case. */
+/* Records a refund for the payments of an expired hold. If a `refund` hook fails, this tries again
+ * with hooks disabled, because the customer is owed the money in any case. */
 static void refund_payments(struct policy *p)
 {
     unsigned hooks = p->active.hooks;
@@ -97,8 +97,8 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
     policy_response_free(&out);
 }
 
-/* Continues an unfinished waiting list round in a new transaction. Returns the number of
- * transactions, 0 or 1. */
+/* Continues serving one partly served waiting list in a new transaction, whose effects are passed
+ * to `cb`. Returns the number of transactions, 0 or 1. */
 static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
                                      uint64_t index, policy_transaction_cb *cb, void *arg)
 {

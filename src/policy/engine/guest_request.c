@@ -15,7 +15,8 @@ bool guest_request_begin(lua_State *L)
     if (p->user == NULL || p->user->guest == NULL) {
         return false;
     }
-    /* The shop itself sends some reads for a guest, with arguments of its own. */
+    /* The shop also sends reads on a guest's behalf. It chooses their arguments itself, so they are
+     * not checked. */
     if (p->call->def->read != READ_NONE) {
         return p->call->def->guest != NULL && p->call->def->guest->order != NULL;
     }
@@ -50,7 +51,8 @@ int tx_guest_forms(lua_State *L)
     return 1;
 }
 
-/* Calls normalize() of engine/contact.lua with the engine's `contact_check`. */
+/* Validates the contact details in the engine's `contact_check` with engine/contact.lua, and stores
+ * their normalized JSON or the error there. */
 static int normalize_contact(lua_State *L)
 {
     struct contact_check *check = engine_of(vm_of(L))->contact_check;

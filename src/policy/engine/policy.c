@@ -69,7 +69,8 @@ static int add_source_location(lua_State *L)
     return 1;
 }
 
-/* Records the outcome of a load. If it failed, the error value is on top of the stack. */
+/* Stores the error of a failed policy load, whose value is on top of the stack, in the engine's
+ * `loading` state. Does nothing if `status` means success. */
 static int record_load_status(lua_State *L, int status, lua_KContext k)
 {
     (void)k;
@@ -264,7 +265,7 @@ bool policy_exhausted(struct policy *p)
         return false;
     }
     engine->no_memory = false;
-    /* A single large request leaves only garbage, which must not count. */
+    /* Collect garbage first, so that the temporary data of one large request does not count. */
     (void)lua_gc(p->sb.L, LUA_GCCOLLECT);
     return p->sb.memory_bytes > p->sb.memory_max / 2;
 }

@@ -73,7 +73,8 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
     error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
 
-/* Adds the plugin's name to the error of a run in which a plugin has exhausted a limit. */
+/* Prefixes the error `e`, which may be NULL, with the name of the plugin that exhausted the budget
+ * or the memory in this run, if one did. */
 static void name_exhausting_plugin(struct policy *p, struct error *e)
 {
     if (p->plugins.exhausted && e != NULL && e->code == ERR_INTERNAL) {
@@ -156,7 +157,8 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    if (call != NULL) { /* Errors outside of requests are collected after several calls. */
+    /* Without a request, keep the name, because it is read only after several calls. */
+    if (call != NULL) {
         p->plugins.failed[0] = 0;
     }
 }

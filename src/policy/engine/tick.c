@@ -19,7 +19,7 @@ static bool has_tick_hook(const struct policy *p)
     return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
 }
 
-/* Calls the `tick` hook whose turn it is, of the policy or of a plugin. */
+/* Calls the `tick` hook of the policy or plugin that the engine's `hook_turn` selects. */
 static int run_tick_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -32,7 +32,8 @@ static int run_tick_hook(lua_State *L)
 
 static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-/* Runs the `tick` hooks of the policy and the plugins. One that fails is undone alone. */
+/* Runs the `tick` hooks of the policy and the plugins. If one fails, only its own effects are
+ * undone. */
 static void call_tick_hooks(struct policy *p)
 {
     for (size_t turn = 0; turn <= p->plugins.hooks_count[HOOK_TICK]; turn++) {
@@ -108,8 +109,8 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     return true;
 }
 
-/* Returns whether the event is open and may have places for its waiting list. An event with an
- * unfinished round is skipped, because policy_expire() serves it. */
+/* Returns whether the event is open and may have free places for its waiting list. Returns false if
+ * the list is already partly served, because policy_expire() continues those. */
 static bool may_serve_waiting(const struct store *s, const struct event *ev)
 {
     char key[KV_KEY_BYTES_MAX] = WAIT_PREFIX ":";

@@ -68,7 +68,8 @@ static int serve_entry(lua_State *L)
     return 0;
 }
 
-/* Keeps an error from serving a waiting list, so that the node can log it later. */
+/* Stores an error that occurred while a waiting list was being served, so that the node can log it
+ * later. */
 static void save_error(struct policy *p, const struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
@@ -115,8 +116,8 @@ static bool save_round_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Picks the round after the one that was continued last, so that a long list cannot starve
- * others. */
+/* Selects the next partly served waiting list after the one that was continued last, so that a long
+ * list cannot starve the others. Returns false if there is none. */
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);

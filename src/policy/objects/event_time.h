@@ -13,10 +13,10 @@ struct event_time {
     int32_t offset_s; /* The zone's offset at the start, in seconds east of UTC. */
 };
 
-/* `attributes` is a JSON object or empty. The event's zone is the attribute `zone`, or else the
- * zone that `start` names, or else `venue_zone`, which may be NULL. A local `start` is in the
- * attribute `zone`, or else in UTC. An unknown zone is ignored, because older versions stored any
- * value. */
+/* Computes an event's start time and time zone from its `attributes`, a JSON object or empty. The
+ * event's zone is the attribute `zone`, or else the zone that `start` names, or else `venue_zone`,
+ * which may be NULL. A `start` without an offset is interpreted in the zone of the attribute
+ * `zone`, or else in UTC. An unknown zone is ignored, because older versions stored any value. */
 void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out);
 
 #endif

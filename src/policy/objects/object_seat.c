@@ -24,7 +24,8 @@ static bool push_flag(lua_State *L, const struct event *ev, uint32_t seat, int f
     return true;
 }
 
-/* Pushes one of the less common fields, which require decoding the whole seat record. */
+/* Pushes one of the less common fields of a seat, which require decoding the whole seat record.
+ * Returns false, and pushes nothing, if the seat has no such value. */
 static bool layout_field(lua_State *L, const struct event *ev, uint32_t number, int field)
 {
     struct chart_seat seat;

@@ -109,8 +109,9 @@ static const struct event *only_event(lua_State *L, const struct order *o)
     return o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
 }
 
-/* Resolves a label in `ev` or, if that is NULL, in the order `o`. Returns the event and sets
- * `*number`. Raises an error if the label cannot be resolved. */
+/* Resolves a seat or area label in `ev` or, if that is NULL, in the order `o`. Returns the event
+ * and sets `*number`, or raises an error. `script` means that the label came from Lua code, so a
+ * missing event is reported as a bug in that code and not as a bad request. */
 static const struct event *find_place(lua_State *L, struct span label, const struct event *ev,
                                       const struct order *o, bool script, uint32_t *number)
 {
@@ -252,7 +253,8 @@ static void ensure_anchor_table(lua_State *L, int anchors)
     }
 }
 
-/* Pops a string and makes it the ticket type of place `i`. [-1, +0] */
+/* Pops a string and makes it the ticket type of place `i`. The table at stack index `anchors` keeps
+ * the string alive. [-1, +0] */
 static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     ensure_anchor_table(L, anchors);
@@ -261,8 +263,8 @@ static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anc
     lua_rawseti(L, anchors, (lua_Integer)i + 1);
 }
 
-/* Pops a string and makes it the data of place `i`. The array is allocated on first use, because
- * few places have data. [-1, +0] */
+/* Pops a JSON string and makes it the custom data of place `i`. The table at stack index `anchors`
+ * keeps it alive. `out->data` is allocated on first use, because few places have data. [-1, +0] */
 static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     ensure_anchor_table(L, anchors);
@@ -275,7 +277,8 @@ static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anc
     lua_rawseti(L, anchors, -(lua_Integer)i - 1);
 }
 
-/* Fills place `i` from the seat, area or place object on top of the stack. */
+/* Fills place `i` from the seat, area or place object on top of the stack. The table at stack index
+ * `anchors` keeps its strings alive. */
 static void place_of_object(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     const struct object *o = lua_touserdata(L, -1);

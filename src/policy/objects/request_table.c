@@ -113,9 +113,9 @@ static void reject_duplicate(lua_State *L, const struct object *o)
 }
 
 /* Raises BADARG if the Lua list of `n` places contains a seat twice, because that is the caller's
- * mistake and not a conflict with another customer. An area may appear once per ticket type. If the
- * list consists of FROM TO `pairs`, a seat may appear once on each side, and an area any number of
- * times. */
+ * mistake and not a conflict with another customer. An area may appear once per ticket type. If
+ * `pairs` is true, the list alternates between the source and the destination of a move. A seat may
+ * then appear once as each, and an area any number of times. */
 static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
 {
     const struct object *few[16];

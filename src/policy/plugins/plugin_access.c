@@ -44,7 +44,8 @@ bool plugin_record_enabled(struct span record)
     return enabled;
 }
 
-/* Returns whether a name in the record's `needs.commands` refers to `def`. */
+/* Returns whether the manifest in a plugin's JSON record lists the command `def` in
+ * `needs.commands`. */
 static bool declares(struct span record, const struct registry *r, const struct command_def *def)
 {
     struct json_scan scan;
@@ -60,8 +61,8 @@ static bool declares(struct span record, const struct registry *r, const struct 
     return found;
 }
 
-/* Returns whether `def` is a command behind `ctx`. Each of them confines a plugin to its own data.
- */
+/* Returns whether `def` is one of the built-in commands that implement a plugin's `ctx` object (its
+ * jobs and keys). Every plugin may call them, because they reach only its own data. */
 static bool serves_context(const struct registry *r, const struct command_def *def)
 {
     static const char *const names[] = { COMMAND_QUALIFIER "enqueue",

@@ -7,7 +7,8 @@
 #include "store/store.h"
 
 #define PLUGIN_USER_PREFIX "plugin:"
-/* The only role of a plugin's user. A profile may have an ordinary user with the same prefix. */
+/* The only role of a plugin's user. It distinguishes that user from an ordinary one whose name also
+ * starts with PLUGIN_USER_PREFIX. */
 #define PLUGIN_ROLE        "plugin"
 
 bool user_is_plugin(const struct policy_user *user);

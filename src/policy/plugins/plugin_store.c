@@ -46,7 +46,8 @@ static bool next_key(const struct store *s, struct span prefix, struct kv *kv)
     return kv->key.len > 0;
 }
 
-/* Appends the bytes of one stored part, which is base64 in a JSON string, to `out`. */
+/* Decodes one stored part of a plugin's bundle, which is a JSON string in base64, and appends its
+ * bytes to `out`. */
 static void add_part(luaL_Buffer *out, struct span json)
 {
     char *to = luaL_prepbuffsize(out, json.len);
@@ -110,7 +111,8 @@ void plugins_push(lua_State *L, const struct store *s, bool with_files)
     }
 }
 
-/* Returns whether a built-in file is a spec. `plugin test` needs those, but a bundle does not. */
+/* Returns whether a built-in file is a test (NAME_spec). Tests are compiled in for `plugin test`,
+ * but are left out of a plugin's bundle. */
 static bool is_spec(const char *name)
 {
     const char *end = strrchr(name, '_');

@@ -88,11 +88,13 @@ static int push_member(lua_State *L, int table, const char *name)
     return lua_rawget(L, table);
 }
 
-/* Writes the fields `free_nearby` and `possible`.
+/* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
+ * rejection. [-0, +0]
  *
- * The engine describes its own offer in the rejection's `offered`: { free_nearby or possible =
- * seats, hint = the hint with the offer, own_hint = the policy's part of it }. A policy makes an
- * offer through its hint, and withdraws the engine's by replacing the hint. [-0, +0] */
+ * A policy suggests seats in the text of `hint`, from which they are parsed. Otherwise the engine's
+ * suggestion is used, unless the policy has replaced the engine's hint. That suggestion is in the
+ * rejection's member `offered`: { free_nearby or possible = seats, hint = the whole hint, own_hint
+ * = the policy's part of it }. */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;
@@ -112,8 +114,8 @@ static void put_offers(lua_State *L, struct policy_response *out, struct span hi
     lua_settop(L, top);
 }
 
-/* Copies the rule, policy version and alternative of the rejection table at index 1, and `seat`, to
- * the response's fields. */
+/* Adds the members `rule`, `policy` and `alternative` of the rejection table at index 1 to the
+ * response's fields. It also adds the label `seat`, unless that is empty. */
 static void put_fields(lua_State *L, struct policy_response *out, struct span seat)
 {
     struct buf *fields = &out->fields;

@@ -1,4 +1,5 @@
-/* Converts a command's return value into the JSON response and its facts. */
+/* Converts a command's return value into the JSON response and its facts, which are key values that
+ * C code can read without parsing the JSON (command/answer_facts.h). */
 #include "policy/response/response.h"
 
 #include <string.h>
@@ -32,7 +33,8 @@ void response_put_order_facts(struct buf *facts, const struct order *o)
     facts_put_number(facts, FACT_SEATS, seats);
 }
 
-/* A table with an order's ID in its member `order` is that order, possibly with more members. */
+/* Adds the details of the order `id` to the response's structured facts, or only the ID if the
+ * order does not exist. It is used when a command returns a table of the form {order = id, ...}. */
 static void put_named_order_facts(struct policy *p, struct span id)
 {
     const struct order *o = store_order(p->store, id);
@@ -43,7 +45,8 @@ static void put_named_order_facts(struct policy *p, struct span id)
     }
 }
 
-/* Records how a list continues if its last row is { more = true, next = "..." }. [-0, +0] */
+/* Adds the cursor of the next page to `facts` if the list at `index` ends with the row { more =
+ * true, next = "..." }. [-0, +0] */
 static void put_list_facts(lua_State *L, int index, struct buf *facts)
 {
     int top = lua_gettop(L);
@@ -58,7 +61,8 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
     lua_settop(L, top);
 }
 
-/* Whether the object at `index` is rendered with the log index as its last member. [-0, +0] */
+/* Returns whether the JSON of the object at stack position `index` has the log index as its last
+ * member. [-0, +0] */
 static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 {
     const struct object *json = object_test(L, index, OBJECT_JSON);
@@ -69,8 +73,8 @@ static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
                              object_test(L, index, OBJECT_EVENT) != NULL);
 }
 
-/* Records the table's `order`, or the first two of its `orders`, for the stored result of the
- * request. */
+/* Copies order IDs from a command's result table to out->order and out->order2, so that they can be
+ * stored for a repeated request. It uses the member `order`, or else the first two of `orders`. */
 static void record_order_members(lua_State *L, int index, struct policy_response *out)
 {
     struct policy *p = vm_of(L);
@@ -109,8 +113,9 @@ static void reopen_object(struct buf *out)
     }
 }
 
-/* Returns whether the command's result table sets `index` itself. A future index is lowered to
- * `newest`, because the session's next read would wait until the log reaches it. */
+/* Returns whether the command's result table has its own member `index` (a log index). A value
+ * above `newest` is lowered to `newest`, because the session's next read would otherwise wait until
+ * the log reaches it. */
 static bool has_own_index(lua_State *L, int index, uint64_t newest)
 {
     lua_pushliteral(L, "index");
@@ -142,7 +147,8 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
     buf_put(json, "}", 1);
 }
 
-/* Returns whether the call has evaluated the request's codes, so that the response reports them. */
+/* Returns whether this call has determined which of the request's discount and presale codes had an
+ * effect. If so, the response lists them. */
 static bool has_code_effects(const struct policy *p) { return p->code_effects.epoch == p->epoch; }
 
 /* Appends the member `name`: the request's codes that had an effect if `applied` is true, and the

@@ -15,7 +15,8 @@ struct order;
 void response_put(lua_State *L, int index);
 /* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
 void response_put_order(lua_State *L, struct span id);
-/* Appends the facts for a response that consists of this order. */
+/* Appends the order's ID, customer, status, expiry time and number of seats to a response's
+ * structured facts (command/answer_facts.h). */
 void response_put_order_facts(struct buf *facts, const struct order *o);
 
 /* ---- Failed calls (rejection.c) -------------------------------------------------------------- */
@@ -36,7 +37,8 @@ size_t trace_text(lua_State *L, char *out, size_t cap);
 
 /* ---- The `seats` command (response_seats.c) -------------------------------------------------- */
 
-/* The `number` of an OBJECT_JSON whose text has the current log index as its last member. */
+/* Marks an OBJECT_JSON, in its `number` field, whose text has the current log index as its last
+ * member. */
 #define JSON_ENDS_WITH_INDEX 1
 
 /* tx:seats_view(event[, full[, own]]) returns the state of all seats as preformatted JSON. */

@@ -258,7 +258,8 @@ static uint8_t *put_money(struct buf *out, uint8_t *to, const struct store *s,
     return to;
 }
 
-/* Writes the answers of each ticket as a list, with {} for a ticket that has none. */
+/* Writes the buyer's answers to the per-ticket questions as a JSON list with one object per ticket,
+ * which is {} for a ticket without answers. */
 static void put_ticket_answers(struct buf *out, const struct order *o, struct span value)
 {
     struct span rows[ORDER_SEATS_MAX];

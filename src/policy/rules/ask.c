@@ -15,7 +15,7 @@ static bool at_one_event(const struct places *p)
     return p->count > 0;
 }
 
-/* Pushes the list of the distinct events of the ask's places, in order of appearance. */
+/* Pushes the list of the distinct events of the request's places, in order of appearance. */
 static void push_events(lua_State *L, const struct ask *ask)
 {
     lua_newtable(L);
@@ -60,7 +60,7 @@ static void set_places(lua_State *L, const struct places *p, const char *name)
     if (p != NULL && p->count > 0) {
         places_push(L, p);
         lua_setfield(L, -2, name);
-    } /* Otherwise, the ask creates an empty list when the field is first read. */
+    } /* Otherwise, the `ask` table creates an empty list when a rule first reads the field. */
 }
 
 void rules_push_ask(lua_State *L, const struct ask *ask)

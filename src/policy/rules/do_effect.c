@@ -61,8 +61,8 @@ static bool is_order(const struct order *o, struct span id)
     return o != NULL && span_eq(order_id(o), id);
 }
 
-/* Returns the label of the first seat in a take or reseat that is neither free nor the order's own,
- * or an empty span if there is none. */
+/* Returns the label of the first seat that the effect wants but cannot have, because the seat is
+ * neither free nor already part of the effect's order. Returns an empty span if there is none. */
 static struct span find_taken_seat(struct store *s, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
@@ -76,7 +76,8 @@ static struct span find_taken_seat(struct store *s, const struct effect *f)
     return span_make(NULL, 0);
 }
 
-/* Migrates the order with this ID, if it exists and is from before feature level 3. */
+/* Converts the order with this ID to the storage format of feature level 3, unless it does not
+ * exist or is already converted. */
 static void migrate_order(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -87,8 +88,9 @@ static void migrate_order(lua_State *L, struct span id)
     }
 }
 
-/* Migrates the orders that an effect is about to change, if the feature level allows it. Code that
- * runs at level 3 therefore only ever changes typed orders. */
+/* Converts the orders that an effect is about to change to the storage format of feature level 3,
+ * if the cluster has reached that level. Later code therefore never has to change an order in the
+ * old format. */
 static void migrate_changed_orders(lua_State *L, const struct effect *f)
 {
     bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||
@@ -100,8 +102,9 @@ static void migrate_changed_orders(lua_State *L, const struct effect *f)
     }
 }
 
-/* Updates the contact of a guest's order if the effect changes the details in its metadata, which
- * is how the shop of an older node, and any program written for it, sets them. */
+/* Updates the contact field of a guest's order if the effect changes the contact details in the
+ * order's metadata. Shops on older nodes, and programs written for them, store the contact details
+ * only in the metadata. */
 static int copy_guest_contact(struct store *s, const struct effect *f, struct error *e)
 {
     bool sets_metadata = f->late || (f->kind == EFFECT_AMEND && (f->set & SET_METADATA) != 0);
@@ -153,8 +156,8 @@ static void apply_effect(lua_State *L, const struct effect *f)
     vm_reject(L, &e);
 }
 
-/* Returns whether the effect changes what the buyer of an order is paying for, or ends the order's
- * hold before `locked_until_ms`. */
+/* Returns whether the effect changes what the buyer of an order is paying for, or makes the order's
+ * hold expire before `locked_until_ms`. */
 static bool alters_purchase(const struct effect *f, const struct order *o, uint64_t locked_until_ms)
 {
     switch (f->kind) {

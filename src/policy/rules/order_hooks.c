@@ -25,7 +25,8 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* Pushes the list of places that the order has lost. [-0, +1] */
+/* Pushes the list of places that the order at stack index `order` has lost. That is `removed`
+ * unless it is NULL, and otherwise all places if the order has ended, or none. [-0, +1] */
 static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
@@ -66,7 +67,8 @@ static int push_remaining_order(lua_State *L, int order)
     return lua_gettop(L);
 }
 
-/* Pops a hook's function and calls it. `removed` and `other` are stack indices, or 0. [-1, +0] */
+/* Pops a hook's function and calls it with `tx` and the values at the stack indexes `order`,
+ * `removed` and `other`. The last two are omitted if their index is 0. [-1, +0] */
 static void call_hook(lua_State *L, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
@@ -136,7 +138,9 @@ static size_t collect_rulesets(lua_State *L, enum hook hook, const struct order 
     return n;
 }
 
-/* Runs a hook for the participants from `first` to `last` (see hooks_run_turn()). */
+/* Runs an order hook of the policy and the plugins with the numbers `first` to `last`. Number 0 is
+ * the policy, and the plugins that have the hook count from 1. hooks_run() describes the other
+ * arguments. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)
 {
@@ -155,7 +159,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
         push_removed_places(L, order, removed);
         list = lua_gettop(L);
     }
-    /* Each participant but the last gets a copy of the list, because it may change it. */
+    /* Every hook but the last gets a copy of the list, because it may modify the list. */
     for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {
         if (list != 0 && turn < last) {
             push_copy(L, list);
@@ -209,7 +213,8 @@ struct hook_participant {
     size_t turn;
 };
 
-/* Runs the hook that argument 1 describes for the order in argument 2. */
+/* Runs the hook of one policy or plugin, for use with pcall. Argument 1 points to a struct
+ * hook_participant, and argument 2 is the order. */
 static int run_one_participant(lua_State *L)
 {
     const struct hook_participant *one = lua_touserdata(L, 1);

@@ -152,8 +152,8 @@ static bool is_first_of_event(const struct places *seats, uint32_t i)
     return k == i;
 }
 
-/* Rejects charges with `same_base` below feature level 3, because older nodes would compound
- * them. */
+/* Rejects the request if a charge uses `same_base` below feature level 3. Older nodes ignore that
+ * flag, so they would apply the percentage to the preceding charge as well. */
 static void check_feature_level(lua_State *L, const struct charges *c)
 {
     for (uint32_t i = 0; i < c->count; i++) {

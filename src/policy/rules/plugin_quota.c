@@ -1,5 +1,6 @@
-/* Counts the size of each plugin's data in the key PLUGIN_USAGE_PREFIX NAME. The count changes in
- * the same transaction as the data, so it is undone, replicated and restored with it. */
+/* Tracks the size of each plugin's data, under a key that consists of PLUGIN_USAGE_PREFIX and the
+ * plugin's name. The size changes in the same transaction as the data, so it is undone, replicated
+ * and restored with it. */
 #include "policy/rules/plugin_quota.h"
 
 #include <stdio.h>
@@ -22,7 +23,8 @@ static struct span owner_of(struct span key)
     return slash != NULL ? span_make(name, (size_t)(slash - name)) : SPAN_EMPTY;
 }
 
-/* Returns how much an entry counts toward the quota. A deleted one has no value. */
+/* Returns how many bytes a key and its value count toward the plugin's quota. A `value_bytes` of 0
+ * means that the key does not exist. */
 static int64_t entry_bytes(struct span key, size_t value_bytes)
 {
     return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;

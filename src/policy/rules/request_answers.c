@@ -1,10 +1,12 @@
-/* Finds the answers of the current request, and calls the Lua code that stores them. */
+/* Finds the buyer's answers to checkout questions in the current request, and calls the Lua code
+ * that stores them. */
 #include "policy/rules/request_answers.h"
 
 #include "policy/vm/vm_values.h"
 
-/* Returns whether new orders are the request's own. Those that hooks create, or that are offered to
- * waiting customers, do not get its answers. */
+/* Returns whether an order that is created now belongs to the requesting client. It does not if a
+ * hook creates it, or if it is for a customer on a waiting list. Such orders do not get the
+ * request's answers. */
 static bool acts_for_request(const struct policy *p)
 {
     return p->call != NULL && !p->with_codes && p->rule_state.hook_depth == 0;

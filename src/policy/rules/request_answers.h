@@ -1,4 +1,4 @@
-/* Passes a request's answers to lua/engine/answers.lua, which implements questions. */
+/* Passes the buyer's answers to checkout questions from a request to lua/engine/answers.lua. */
 #ifndef USHER_POLICY_REQUEST_ANSWERS_H
 #define USHER_POLICY_REQUEST_ANSWERS_H
 
@@ -7,8 +7,8 @@
 /* Returns the JSON text of the request's `answers` argument if it applies to new orders, and
  * otherwise an empty span. Does not raise. */
 struct span answers_of_request(const struct policy *p);
-/* Validates those answers and stores them in the new order at the absolute stack index `order`.
- * Rejects a guest's booking that lacks a required answer. [-0, +0] */
+/* Validates the request's answers and stores them in the new order at the absolute stack index
+ * `order`. Rejects a guest's booking that lacks a required answer. [-0, +0] */
 void answers_save(lua_State *L, int order);
 
 #endif

@@ -16,8 +16,8 @@
 
 /* ---- Attributing the budget to rules ---- */
 
-/* Adds the instructions used since the last call to the cost of the running rule. If the list is
- * full, the rule replaces the cheapest one. */
+/* Adds the instructions used since the last call to the cost of the running rule. If the list of
+ * costs is full, the rule replaces the cheapest entry, provided that it has used more. */
 static void charge_running_rule(struct policy *p)
 {
     struct rule_costs *c = &p->rule_state.costs;
@@ -256,7 +256,8 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return each * all->place[i].count;
 }
 
-/* Adds the methods to an ask table, unless evaluating rules has already done so. */
+/* Gives the `ask` table at this stack index, which describes the request to rules, its Lua methods,
+ * unless it already has them. */
 static void add_ask_methods(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);

@@ -47,7 +47,8 @@ static inline void rules_reset_costs(struct policy *p)
     p->rule_state.costs.count = 0;
     p->rule_state.costs.running = (struct rule_cost){ .instructions = 0 };
 }
-/* Returns the rule that has used the most instructions in this run, or NULL if none used many. */
+/* Returns the rule that has used the most instructions in this run, or NULL if no rule has used at
+ * least a quarter of them. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
 /* Sets `*judge` if any event of the places has rules for `verb`, and `*price` if any has a price
@@ -57,8 +58,8 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
 /* Returns true if the places include areas and the ruleset of each of them allows overbooking. */
 bool rules_overbook(lua_State *L, const struct places *seats);
 
-/* Evaluates the rules and pushes the rejection, or nil. Pass `traced` for the actual request rather
- * than a candidate, so that a dry run reports each rule's result. [-0, +1] */
+/* Evaluates the rules and pushes the rejection, or nil. If `traced` is true, a dry run reports each
+ * rule's result. Set it for the actual request, but not for the candidates of a search. [-0, +1] */
 void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules and raises any rejection, with an alternative if there is one. [-0, +0] */
 void rules_enforce(lua_State *L, int ask);
@@ -106,14 +107,15 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
  * customer of a transferred order), or 0. The extra argument of the release and cancel hooks is the
  * order that remains, which this function determines. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
-/* Like hooks_run(), but for one participant: `turn` is 0 for the policy, and counts the plugins
- * that have the hook from 1. [-0, +0] */
+/* Like hooks_run(), but runs only the policy's hook if `turn` is 0, or else only that of the nth
+ * plugin that has the hook. [-0, +0] */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
-/* Like hooks_run(), but the hook of a policy or plugin that fails is undone and ignored. `order`
- * must be a positive stack index. */
+/* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone and its
+ * error is ignored. `order` must be a positive stack index. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed);
-/* Pushes the function of a hook that belongs to no order, for the participant `turn`. Returns false
- * and pushes nothing if there is none. */
+/* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` selects the policy
+ * or a plugin, as in hooks_run_turn(). Returns false and pushes nothing if there is no such
+ * function. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
 /* Returns whether the policy or a plugin has this order hook. Bookings use it to skip the work of
  * preparing a hook's arguments. */
@@ -121,12 +123,13 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
 {
     return (p->active.hooks >> hook & 1) != 0;
 }
-/* Frees the uses of codes that an order no longer needs after it has lost places, if the policy
- * counts them (lua/engine/code_uses.lua). The order's hook does this too, so call it only before a
- * hook whose failure would undo the hook's effects but not the change. [-0, +0] */
+/* Makes limited-use codes available again after an order has lost places, if the policy counts
+ * their uses (lua/engine/code_uses.lua). The order's hook normally does this. Call this function
+ * only before a hook that may fail and be undone while the order's change remains. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
-/* Records that `to` was split off `from` without the split hook. If the same call then ends `to`,
- * its hook receives `from` as the order that remains. Does not raise. */
+/* Records that the order `to` was split off the order `from` without running the split hook. If the
+ * same call then releases or cancels `to`, that hook receives `from` as the order that remains.
+ * Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
 /* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
  * method's own. If an error is raised, all of these effects are undone, even if the script catches

@@ -1,8 +1,10 @@
-/* Writes the identities of tickets.
+/* Stores the identity of each ticket (its issuing order and serial number), from which its code is
+ * derived.
  *
  * T1: Each ticket of a booked order has exactly one identity, and no other ticket has it.
- * T2: An identity that has left its ticket never returns to any ticket.
- * T3: A booked order has a holder key for each other order that issued one of its tickets. */
+ * T2: Once an identity is removed from a ticket, it is never used again.
+ * T3: If a booked order holds a ticket that another order issued, a key with the prefix
+ * TICKET_HOLDER_PREFIX links the two orders. */
 #include "policy/rules/ticket_changes.h"
 
 #include "policy/objects/orders/order_tickets.h"
@@ -66,7 +68,8 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     lua_pop(L, 3);
 }
 
-/* Creates or deletes the holder keys of an order, unless it is not booked (T3). [-0, +0] */
+/* Creates (if `present` is true) or deletes the keys that lead to the booked order `id` from the
+ * other orders that issued its tickets (T3). Does nothing if the order is not booked. [-0, +0] */
 static void set_holder_keys(lua_State *L, struct span id, bool present)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -98,8 +101,9 @@ static bool same_place(const struct place *a, const struct place *b)
     return a->event == b->event && a->number == b->number && a->type == b->type;
 }
 
-/* Moves the scanned tickets of each area behind its unused ones, because a partial cancellation
- * removes an area's first tickets. Returns whether any ticket moved. */
+/* Reorders the tickets of each standing area so that the scanned ones come after the unused ones,
+ * because a partial cancellation removes an area's first tickets. Returns whether any ticket
+ * moved. */
 static bool put_scanned_last(struct tickets *all)
 {
     bool moved = false;
@@ -117,7 +121,9 @@ static bool put_scanned_last(struct tickets *all)
     return moved;
 }
 
-/* Stores the identities of an order's tickets before the effect changes its places. [-0, +0] */
+/* Prepares a booked order for the effect `f`. It stores the tickets' identities, so that their
+ * codes survive a change of places, and deletes the keys that lead to this order from other orders.
+ * [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -136,7 +142,8 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
     set_holder_keys(L, id, false);
 }
 
-/* Gives all tickets of a booked order new identities. Tickets that were scanned stay used. */
+/* Gives all tickets of a booked order new codes, which voids the old ones. Tickets that were
+ * already scanned remain marked as scanned. */
 static void reissue(lua_State *L, struct span id)
 {
     struct tickets *all = tickets_read(L, vm_order(L, id));

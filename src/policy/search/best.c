@@ -238,7 +238,8 @@ static int read_arguments(struct search *s)
     return orphans;
 }
 
-/* Returns the order that owns one of the seats in `leaves`, or NULL if there is none. */
+/* Returns the order that owns one of the seats that the request gives up (s->leaves), or NULL if
+ * there is none. */
 static const struct order *order_of_leaves(const struct search *s)
 {
     struct store *store = vm_store(s->L);
@@ -252,9 +253,9 @@ static const struct order *order_of_leaves(const struct search *s)
     return o;
 }
 
-/* Determines whether the search is a take or a reseat. In a reseat, the places that the order keeps
- * are evaluated together with each block. Stores the order at stack index 9 and its customer at
- * 8. */
+/* Determines whether the search is for a new order (VERB_TAKE) or moves an existing one
+ * (VERB_RESEAT). For a move, it also finds the places that the order keeps, which the rules
+ * evaluate together with each block. Stores the order at stack index 9 and its customer at 8. */
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;

@@ -53,15 +53,17 @@ struct search {
     struct best_block *heap; /* The blocks of the current tier, for the other rankings. */
 };
 
-/* Returns the ask that tx:take or tx:reseat would evaluate for these seats. */
+/* Returns the request description (struct ask) that the rules would receive if tx:take or tx:reseat
+ * were called with these seats. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the current candidate as a list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
 /* Evaluates the candidate s->block, or only scores it if there is a score function. Returns true if
  * the search is over. */
 bool best_try(struct search *s);
-/* Finishes a tier. With a score function, this evaluates the collected candidates from the highest
- * score down. Returns true if a block was found or the search had already `ended`. */
+/* Finishes a tier of the search. With a score function, this evaluates the collected candidates
+ * from the highest score down. `ended` says that the search is already over. Returns true if
+ * `ended` is true or a block was found. */
 bool best_finish_tier(struct search *s, bool ended);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);

@@ -98,8 +98,9 @@ static void count_rejection(struct search *s)
     count_name(L, s->block_rejections);
 }
 
-/* Returns whether the rejection on top is about an invalid ticket type (BADARG). That does not
- * disqualify untyped seats, because the command may still assign types. */
+/* Returns whether the rejection on top of the stack has the code BADARG, which a price function
+ * uses for an invalid ticket type. The search ignores it for seats without a type, because the
+ * command may still assign one. */
 static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
@@ -108,8 +109,8 @@ static bool is_ticket_type_error(lua_State *L)
     return type;
 }
 
-/* Runs the rules and price functions on the ask on top of the stack, and pushes the rejection or
- * nil. [-0, +1] */
+/* Runs the rules and price functions on the request table on top of the stack, and pushes the
+ * rejection or nil. [-0, +1] */
 static void push_rejection(const struct search *s, struct places *seats)
 {
     lua_State *L = s->L;

@@ -81,8 +81,7 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
 
 /* ---- Tiers 1 and 2: one contiguous block ----------------------------------------------------- */
 
-/* Returns true if a seat is marked SEAT_OPEN in the search `arg`, so that it counts as a free
- * neighbor. */
+/* Returns true if a seat is free or is released by the request. `arg` is the struct search. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
@@ -133,8 +132,8 @@ static bool next_block(struct search *s, const struct chart_row *row, enum singl
     return least != UINT64_MAX;
 }
 
-/* Tries the block of adjacent seats that starts at seat `first`, and returns the result of
- * best_try(). */
+/* Evaluates the block of adjacent seats that starts at seat `first` as a candidate. Returns true if
+ * the search is over. */
 static bool try_block_at(struct search *s, uint32_t first)
 {
     for (uint32_t i = 0; i < s->count; i++) {
@@ -171,8 +170,8 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
     return false;
 }
 
-/* Tries the blocks of adjacent seats of one tier, in ranked order, until best_try() returns true.
- * `singles` selects blocks by the single seats that they leave. */
+/* Tries blocks of adjacent seats in ranked order, and returns true if the search is over. `singles`
+ * selects the blocks by the isolated free seats that they would leave. */
 static bool try_blocks(struct search *s, enum singles singles)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -205,8 +204,9 @@ static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t en
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* Returns how many of the `left` remaining people to put into a run of free seats. No person may
- * end up sitting alone and, if `tidy`, no single seat may remain. */
+/* Returns how many of the `left` people who still need a seat to put into a run of `run_len` free
+ * seats, which may be 0. No person may end up sitting alone. If `tidy` is true, the run must not be
+ * left with exactly one free seat. */
 static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
 {
     uint32_t n = run_len < left ? run_len : left;
@@ -216,7 +216,9 @@ static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
     return n >= 2 ? n : 0;
 }
 
-/* Seats groups of the party in this row, and returns the total number of people seated so far. */
+/* Assigns free seats in this row to groups of the party, of which `seated` people already have
+ * seats. Returns the new number of people seated. If `tidy` is true, it leaves no single free
+ * seat. */
 static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated, bool tidy)
 {
     uint32_t at = row->first, end;
@@ -231,8 +233,8 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     return seated;
 }
 
-/* Tries to split a party of four or more over consecutive rows. `sections` allows crossing
- * sections, and `tidy` avoids leaving single seats. */
+/* Tries to split a party of four or more over consecutive rows, and returns true if the search is
+ * over. `sections` allows crossing sections, and `tidy` avoids leaving single free seats. */
 static bool try_parts(struct search *s, bool sections, bool tidy)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -256,8 +258,9 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
     return false;
 }
 
-/* Tries to split the party, first within a section and then across sections. `orphans` is 0 to
- * forbid leaving single seats, and 1 to ignore them. */
+/* Tries to split the party into groups, first within a section and then across sections. Returns
+ * true if the search is over. `orphans` is -1 to avoid leaving single free seats if possible, 0 to
+ * forbid them, or 1 to ignore them. */
 static bool try_all_parts(struct search *s, int orphans)
 {
     for (int sections = 0; sections < 2; sections++) {

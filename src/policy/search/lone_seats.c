@@ -64,8 +64,8 @@ static bool is_open_after(const void *arg, uint32_t seat)
     return open && !is_listed(v->gains, v->ev->number, seat);
 }
 
-/* Returns true if a seat would be left as a single free seat. With `aisles`, one at the end of a
- * block does not count. */
+/* Returns true if the request would leave this seat free without a free neighbor. If `aisles` is
+ * true, a seat at an aisle or at the end of a row does not count. */
 static bool is_isolated(const struct view *v, const struct chart_row *row, uint32_t seat,
                         bool aisles)
 {
@@ -76,8 +76,9 @@ static bool is_isolated(const struct view *v, const struct chart_row *row, uint3
     return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !aisles);
 }
 
-/* Returns the free seat that the request isolates, or -1. For a `gained` seat it checks the
- * neighbors, and for a released seat it checks the seat itself. */
+/* Returns a free seat that the request would leave without a free neighbor, or -1. If the request
+ * takes `seat` (`gained` is true), this checks its neighbors, and otherwise the released seat
+ * itself. `aisles` exempts seats at an aisle or row end. */
 static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained, bool aisles)
 {
     const struct chart *c = v->ev->chart;
@@ -93,8 +94,9 @@ static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gain
     return next && is_isolated(v, &row, seat + 1, aisles) ? (int64_t)seat + 1 : (int64_t)-1;
 }
 
-/* Returns a seat that would be left single next to one of the places in `list`, or -1. `gained` is
- * true if the request takes those places. */
+/* Returns a free seat that would be left without a free neighbor because of the places in `list`,
+ * or -1. `gained` is true if the request takes those places, and false if it releases them.
+ * `aisles` exempts seats at an aisle or row end. */
 static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
                              bool aisles)
 {
@@ -114,8 +116,8 @@ static int64_t find_isolated(lua_State *L, struct view *v, const struct places *
     return -1;
 }
 
-/* Reads the list `name` from the ask at index 2, sorting it if it is long. Returns NULL if it is
- * empty. [-0, +1 or 2] */
+/* Reads the list of places in the field `name` of the request table at stack index 2, and sorts it
+ * if it is long. Returns NULL if it is empty. [-0, +1 or 2] */
 static struct places *read_list(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);

@@ -381,7 +381,8 @@ static int store_plugins(lua_State *L)
     return 1;
 }
 
-/* Collects the effects of a housekeeping transaction, and counts the expired holds. */
+/* Collects the effects of a transaction from policy_expire() or policy_tick(), and counts the
+ * expired holds. Always returns true, which lets them continue. */
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
@@ -649,7 +650,8 @@ static const luaL_Reg store_methods[] = { { "run", store_run },
 
 /* ---- The library ----------------------------------------------------------------------------- */
 
-/* Returns the bundle that `read` makes from the path at index 1, or nil and an error. */
+/* Calls `read` on the path in argument 1, and returns the resulting bundle to Lua as a string, or
+ * nil, a message and a hint. */
 static int push_read_bundle(lua_State *L, int (*read)(const char *, struct buf *, struct error *))
 {
     const char *path = luaL_checkstring(L, 1);

@@ -61,9 +61,9 @@ static size_t decode_arguments(struct rehearsal *h, struct span argv)
     return r.failed ? 0 : (size_t)n;
 }
 
-/* Returns whether `argv` is a request that policies decide, and if so parses it into h->call. If
- * the candidate's commands cannot parse it, it still counts as a request and the error is saved as
- * its outcome. */
+/* Returns whether the logged arguments `argv` are a write request that should be replayed, and if
+ * so parses them into h->call. If the candidate policy cannot parse them, this still returns true
+ * and stores the error in h->parse_error. */
 static bool is_request(struct rehearsal *h, struct span argv)
 {
     error_clear(&h->parse_error);
@@ -186,8 +186,8 @@ static void throttle(const struct rehearsal *h)
     }
 }
 
-/* Returns true if a request is recent enough to be rehearsed, and is not one of the first that are
- * to be skipped. */
+/* Returns whether a request at this time should be replayed. It returns false before `since_ms`,
+ * and for the first h->skip requests after that, which it counts down. */
 static bool passes_filter(struct rehearsal *h, uint64_t time_ms)
 {
     if (time_ms < h->o->since_ms) {

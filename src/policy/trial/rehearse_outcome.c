@@ -28,9 +28,9 @@ static void hash_places(struct outcome *out, const struct effect *f)
     }
 }
 
-/* Returns the running totals of an order, starting from its state before the transaction. The
- * search runs backwards, because the newest entry almost always matches. The pointer is valid until
- * the next call. */
+/* Returns the running totals of an order, and creates them from its state before the transaction on
+ * first use. The search runs backwards, because the newest entry almost always matches. The pointer
+ * is valid until the next call. */
 static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
 {
     struct order_totals *totals = (void *)o->totals.data;
@@ -66,8 +66,8 @@ static void update_totals(struct outcome_reader *o, struct span id, int64_t seat
     b->price = price;
 }
 
-/* Adds the whole order to the outcome. A confirmation counts in full, because rejecting it would
- * lose the entire sale. */
+/* Adds all seats and the whole price of a confirmed order to the outcome, unless they are already
+ * counted. A confirmation counts in full, because rejecting it would lose the entire sale. */
 static void count_whole_order(struct order_totals *b, struct outcome *out)
 {
     if (!b->counted) {
@@ -89,8 +89,8 @@ static void update_order_totals(struct outcome_reader *o, const struct effect *f
     }
 }
 
-/* Updates the running totals for a release or split without changing the outcome. Only a price
- * change that a hook makes afterwards counts. */
+/* Updates an order's running price for a release or split, without adding the difference to the
+ * request's outcome. The outcome thus includes only price changes that a hook makes afterwards. */
 static void apply_release(struct outcome_reader *o, const struct effect *f)
 {
     struct order_totals *b = totals_of(o, f->id);

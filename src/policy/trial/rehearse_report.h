@@ -32,7 +32,7 @@ struct order_totals {
 struct outcome_reader {
     const struct store *s;
     struct buf scratch;
-    struct buf totals;         /* An array of struct bill. */
+    struct buf totals;         /* An array of struct order_totals. */
     struct order_totals spare; /* Used as a placeholder when memory runs out. */
     bool no_memory;            /* Memory ran out, so the outcomes are unreliable. */
 };
@@ -57,7 +57,7 @@ struct rule_tally {
     struct tally t;
 };
 
-/* Zero it before use, and free it with report_free(). */
+/* The totals of a rehearsal. Zero it before use, and free it with report_free(). */
 struct report {
     uint64_t requests, same, first_index, first_ms, last_index, last_ms;
     uint64_t not_rebuilt; /* Requests whose state could not be rebuilt. The caller counts them. */

@@ -39,7 +39,8 @@ static int load_policy(struct state_copy *c, struct error *e)
 
 struct description {
     struct buf *out;
-    int from, to; /* The statuses of the seats written since the last statuses, or -1. */
+    /* The old and new status of the current group of seats, or -1 before the first group. */
+    int from, to;
 };
 
 /* Ends a group of seats by writing their old and new status. */
@@ -97,7 +98,8 @@ static void expire_holds(struct state_copy *c, uint64_t now_ms)
     } while (expired > 0);
 }
 
-/* Responds with the stored result of the call's request ID. Returns false if it has none. */
+/* If an earlier request had the same request ID, writes its stored result (or a CONFLICT error if
+ * the arguments differ) to c->response and returns true. Otherwise returns false. */
 static bool repeat_result(struct state_copy *c, const struct policy_user *user, uint64_t index)
 {
     struct result known;

@@ -5,7 +5,7 @@
 
 #include "policy/policy.h"
 
-/* Zero it, set `store` and call state_copy_open(). */
+/* A private copy of the state. To create one, zero it, set `store` and call state_copy_open(). */
 struct state_copy {
     struct store *store; /* Owned by the copy. */
     struct registry *registry;

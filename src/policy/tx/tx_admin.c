@@ -114,7 +114,8 @@ static int tx_event_remove(lua_State *L)
 
 /* ---- Orders and customers ----------------------------------------------------------------- */
 
-/* Implements tx:order_drop(order), which deletes an order and its legacy note. */
+/* Implements tx:order_drop(order), which deletes an order, including the separate key that holds
+ * its fields below feature level 3. */
 static int tx_order_drop(lua_State *L)
 {
     object_check_tx(L);
@@ -157,8 +158,9 @@ static int tx_forget(lua_State *L)
     return 2;
 }
 
-/* tx:forget_kept(customer, replacement) runs the `forget` hooks of the policy and the plugins, and
- * returns whether any of them found data. */
+/* tx:forget_kept(customer, replacement) runs the `forget` hooks, in which the policy and the
+ * plugins anonymize the data that they keep about a customer. Returns whether any of them found
+ * such data. */
 static int tx_forget_kept(lua_State *L)
 {
     bool found = false;
@@ -180,9 +182,8 @@ static int tx_forget_kept(lua_State *L)
 
 /* ---- Secrets --------------------------------------------------------------------------------- */
 
-/* Implements tx:new_secret(), which returns a random secret and its SHA-256 hash. The secret is
- * shown once and only the hash is stored. Other nodes apply effects instead of rerunning the
- * command, so the secret never enters the log. */
+/* An API key is shown once, and only its hash is stored. Other nodes apply effects instead of
+ * rerunning the command, so the key never enters the log. */
 
 #define SECRET_BYTES 24 /* 192 bits cannot be guessed, so a fast hash is sufficient. */
 

@@ -44,8 +44,8 @@ static struct chart_box *new_box(lua_State *L)
     return box;
 }
 
-/* Returns the number that the chart builder gave an item, or rejects the request with `e` if it is
- * negative. */
+/* Checks the result of a chart_add_ function. Returns `number`, the new item's index, or rejects
+ * the request with `e` if it is negative. */
 static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
 {
     if (number < 0) {

@@ -191,8 +191,8 @@ static int tx_enqueue(lua_State *L)
 
 /* ---- Methods for the built-in commands ------------------------------------------------------- */
 
-/* Checks `tx`, and parses argument 2 as "OWNER/NAME". If `scope` is true, "OWNER" and "" are valid
- * too. */
+/* Parses argument 2 of a `tx` method as the job queue "OWNER/NAME". If `scope` is true, it also
+ * accepts "OWNER" for all queues of an owner, and "" for all queues. */
 static struct job_queue check_queue(lua_State *L, bool scope)
 {
     object_check_tx(L);
@@ -281,8 +281,9 @@ static int tx_job_list(lua_State *L)
     return push_scratch(L);
 }
 
-/* tx:job_change(queue, action, ...) changes jobs. "drop" and "retry" take a job ID, or a state and
- * a number of jobs. "pause" and "resume" take nothing, and accept a scope as the queue. */
+/* tx:job_change(queue, action, ...) drops, retries, pauses or resumes jobs. "drop" and "retry" take
+ * a job ID, or a state and a number of jobs. "pause" and "resume" take no further arguments, and
+ * their `queue` may also be an owner, or "" for all queues. */
 static int tx_job_change(lua_State *L)
 {
     static const char *const names[] = { "drop", "retry", "pause", "resume", NULL };

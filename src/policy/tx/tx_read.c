@@ -63,8 +63,8 @@ static int tx_chart(lua_State *L)
     return 1;
 }
 
-/* Implements tx:settings([event]), which returns the event's ruleset, or the policy's own without
- * an event. */
+/* Implements tx:settings([event]), which returns the event's ruleset, or the policy's default
+ * ruleset if no event is given. */
 static int tx_settings(lua_State *L)
 {
     object_check_tx(L);
@@ -312,7 +312,8 @@ static int tx_keys(lua_State *L)
     return 1;
 }
 
-/* tx:key_at(prefix, position) returns one of the keys that start with a prefix, or nil. */
+/* tx:key_at(prefix, position) returns the key at this position, counted from 1, among the keys that
+ * start with `prefix`, or nil. */
 static int tx_key_at(lua_State *L)
 {
     object_check_tx(L);

@@ -52,7 +52,8 @@ static int compare_printed(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Returns the chart's seats sorted by key, and pushes the userdata that owns them. [-0, +1] */
+/* Returns the chart's seats sorted by the hash of their section, row and number (printed_key()),
+ * and pushes the userdata that owns the array. [-0, +1] */
 static struct printed *push_printed(lua_State *L, const struct chart *c)
 {
     uint32_t n = chart_seats(c);

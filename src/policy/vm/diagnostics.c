@@ -9,7 +9,7 @@
 
 #include "base/json.h"
 
-#define SAMPLE_INTERVAL   1024 /* One of this many write requests is measured. */
+#define SAMPLE_INTERVAL   1024 /* One in this many write requests is measured. */
 #define PRINTED_BYTES_MAX (64 * 1024)
 #define FRAMES_MAX        16
 
@@ -25,8 +25,8 @@ void diagnostics_begin(struct policy *p)
     d->error[0] = 0;
 }
 
-/* Returns the totals of a rule. If the table is full, it starts again, because most of its names
- * then belong to earlier policies. */
+/* Returns the accumulated metrics of the rule named in `cost`, adding an entry if necessary. A full
+ * table is emptied first, because most of its rules then belong to earlier policies. */
 static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost *cost)
 {
     for (size_t i = 0; i < d->totals_count; i++) {
@@ -80,7 +80,7 @@ int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
     const char *message = lua_type(L, 1) == LUA_TSTRING ? lua_tostring(L, 1) : NULL;
-    /* The engine raises a caught error again, sometimes with a prefix. The first stack counts. */
+    /* The engine rethrows caught errors, sometimes with a prefix. Keep the first traceback. */
     if (message == NULL || (d->error[0] != 0 && strstr(message, d->error) != NULL)) {
         return 1;
     }

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "policy/vm/vm.h"
 
-/* The hash table stays half empty. Further lines are counted together with the engine. */
+/* The size of the hash table. Once it is half full, further source lines are counted in `other`. */
 #define SLOTS 8192
 
 struct line_count {

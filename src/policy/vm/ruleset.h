@@ -54,15 +54,16 @@ struct charges; /* Defined in policy/objects/orders/charges.h. */
 
 /* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
 struct ruleset {
-    char *name;                  /* "" for the policy's default ruleset. */
-    int ref;                     /* The ruleset's Lua table. */
-    int hooks[HOOKS];            /* The hook functions. */
-    int price;                   /* The price function. */
-    int charges_function;        /* The function that computes an order's charges. */
-    struct charges *charges;     /* Alternatively, a fixed list of charges (owned), or NULL. */
-    struct rule_flags own_rules; /* The next two fields also cover the rules of plugins. */
-    bool has_rules[VERBS];       /* For each verb, whether any rule applies to it. */
-    bool seat_rules;             /* Some rule has a `seat` function. */
+    char *name;              /* "" for the policy's default ruleset. */
+    int ref;                 /* The ruleset's Lua table. */
+    int hooks[HOOKS];        /* The hook functions. */
+    int price;               /* The price function. */
+    int charges_function;    /* The function that computes an order's charges. */
+    struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
+    /* Describes the ruleset's own rules. The next two fields also cover the rules of plugins. */
+    struct rule_flags own_rules;
+    bool has_rules[VERBS]; /* For each verb, whether any rule applies to it. */
+    bool seat_rules;       /* Some rule has a `seat` function. */
     bool overbook; /* Some rule lets areas exceed their capacity, and enforces its own limit. */
     uint64_t hold_ttl_ms; /* Default duration of a hold. */
     uint64_t hold_max_ms; /* Maximum total duration of a hold. */
@@ -91,7 +92,8 @@ struct loaded_plugins {
     char broken[PLUGIN_NAME_BYTES_MAX + 1]; /* The first plugin that failed to load, or "". */
     struct error load_error;                /* Why it failed. */
     char failed[PLUGIN_NAME_BYTES_MAX + 1]; /* See policy_failed_plugin(). */
-    bool exhausted; /* In the current run, that plugin has exhausted the budget or the memory. */
+    /* In the current run, the plugin in `failed` has exhausted the budget or the memory. */
+    bool exhausted;
 };
 
 /* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy lacks it. */

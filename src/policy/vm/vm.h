@@ -46,7 +46,9 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-    } running, list[RULE_COSTS_MAX]; /* running.instructions is the count when it last began. */
+        /* In `running`, `instructions` is the run's total when the rule was last started or
+         * charged. */
+    } running, list[RULE_COSTS_MAX];
     size_t count;
 };
 
@@ -95,9 +97,10 @@ struct pregenerated_ids {
     size_t count;
 };
 
-/* What tx:enqueue counts in order to generate job IDs and to limit a transaction. */
+/* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
-    uint64_t index, epoch; /* The log entry of `sequence`, and the call of `enqueued`. */
+    /* `sequence` is valid for the log entry `index`, and `enqueued` for the call `epoch`. */
+    uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
 

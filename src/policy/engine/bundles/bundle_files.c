@@ -103,13 +103,14 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
 
-/* A scandir() filter that skips hidden files and specs. */
+/* A scandir() filter that skips hidden files and test files (*_spec.lua). */
 static int is_bundle_entry(const struct dirent *d)
 {
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
 }
 
-/* Returns whether a file belongs in the bundle. Any other file might hold a password. */
+/* Returns whether a file belongs in the bundle: a Lua file, or a file in a plugin's page/ folder.
+ * Other files are left out because they might contain passwords. */
 static bool is_bundled(const struct files *f, const char *name)
 {
     return ends_with(name, ".lua") ||
@@ -209,7 +210,7 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
     return 0;
 }
 
-/* Adds the modules that file `i` names in its `require` calls. */
+/* Adds the modules that the Lua source `text` names in its `require` calls. */
 static int add_required(struct files *f, struct span text, struct error *e)
 {
     int code = 0;

@@ -11,7 +11,7 @@
 #define DIGITS_MAX 15
 
 /* The settings to check. A plain number counts units of `unit_ms` milliseconds. A duration outside
- * [least, most] milliseconds was probably meant in the other unit. */
+ * [min_ms, max_ms] was probably meant in another unit. */
 static const struct setting {
     const char *name, *unit;
     uint64_t unit_ms, min_ms, max_ms;

@@ -99,8 +99,9 @@ static int tx_plugin_files(lua_State *L)
     return 1;
 }
 
-/* tx:plugin_changed(name) advances the generation after the plugin's record was set or deleted, so
- * that every node reloads its plugins. */
+/* tx:plugin_changed(name) changes the number that identifies the set of installed plugins (their
+ * generation), so that every node reloads them. Call it after the plugin's record was set or
+ * deleted. */
 static int tx_plugin_changed(lua_State *L)
 {
     object_check_tx(L);
@@ -108,7 +109,8 @@ static int tx_plugin_changed(lua_State *L)
     const struct store *s = vm_store(L);
     check_feature_level(L);
     (void)plugin_record(s, name, &record);
-    /* The number has 52 bits, so that any JSON reader keeps it, and is never 0. */
+    /* The number has 52 bits, so that JSON parsers that use doubles read it exactly. It is never
+     * 0. */
     uint64_t generation = (hash64_seed(record.data, record.len, plugins_generation(s)) >> 12) + 1;
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)generation);

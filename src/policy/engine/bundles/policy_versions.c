@@ -125,8 +125,8 @@ static void check_commands(lua_State *L, const struct loaded_policy *candidate)
     lua_pop(L, 1);
 }
 
-/* Pushes the ID of an event whose ruleset the bundle lacks, or nil. Every request for such an event
- * would fail with CONFLICT. [-0, +1] */
+/* Pushes the ID of an event that uses a ruleset which the candidate policy does not define, or nil
+ * if there is none. Every request for such an event would fail with CONFLICT. [-0, +1] */
 static void push_event_without_rules(lua_State *L, const struct loaded_policy *candidate)
 {
     const struct event *ev = NULL;
@@ -272,7 +272,8 @@ static int validate_bundle_entry(lua_State *L)
     return 2;
 }
 
-/* Rejects a deployment that would leave `event` without its ruleset. */
+/* Rejects a policy deployment because the new policy does not define the ruleset that `event`
+ * uses. */
 static void reject_missing_ruleset(lua_State *L, struct span event)
 {
     struct span set = store_event(vm_store(L), event)->ruleset;

@@ -14,7 +14,8 @@
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
 /* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
 void bundle_push_files(lua_State *L, struct span bundle);
-/* Sets the flags for the list of rules at index `list`. [-0, +0] */
+/* Sets the flags in `out` that say which kinds of rules the list at index `list` contains. [-0,
+ * +0] */
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out);
 /* Frees a loaded policy. Does not raise. */
 void load_free(struct policy *p, struct loaded_policy *a);
@@ -33,9 +34,10 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Gives the command table at `copy` the `guest` declaration of the command with the same name in
- * the table at `originals`, unless it has its own. Only commands that were released without such a
- * declaration pass it on, because stored policies may contain copies of them. [-0, +0] */
+/* Copies the `guest` declaration (what shop guests may do with a command) to the command table at
+ * `copy`, from the command with the same name in the table at `originals`. It does nothing if
+ * `copy` has its own. It applies only to commands that were first released without a declaration,
+ * because stored policies may contain copies of those. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
 int builtins_where(lua_State *L);
@@ -44,10 +46,10 @@ int builtins_where(lua_State *L);
 
 /* Connects engine/plugin_runner.lua to the VM. [-0, +0] */
 void plugins_open(lua_State *L);
-/* Pushes a function of that module. [-0, +1] */
+/* Pushes the function `name` of engine/plugin_runner.lua. [-0, +1] */
 void plugins_push_function(lua_State *L, const char *name);
-/* Replaces p->plugins by the enabled plugins of `s`. It fails only if memory runs out or the store
- * is damaged. Call it outside of any run. */
+/* Loads the enabled plugins of `s` into p->plugins, replacing the previous ones. It fails only if
+ * memory runs out or the store is damaged. Do not call it from inside engine_run(). */
 int plugins_load(struct policy *p, const struct store *s, struct error *e);
 /* Like load_defs(), for the commands of the loaded plugins. [-0, +0] */
 void plugins_load_defs(lua_State *L, struct load_defs *out);
@@ -72,8 +74,8 @@ void modules_push_builtin(lua_State *L, const char *name);
 /* Pushes the table of the command `name`, with a temporary value below it. Raises NOTFOUND if there
  * is no such command. Never pass the table to a script, which could modify it. [-0, +2] */
 void command_table_push(lua_State *L, const char *name);
-/* Returns true if neither the policy nor lua_dir can have replaced the built-in command. [-0,
- * +0] */
+/* Returns true if the built-in command `name` is certainly not overridden: the policy does not
+ * define it, and no lua_dir is set. [-0, +0] */
 bool command_is_unmodified(lua_State *L, const char *name);
 
 /* Pops a command or a list of commands and adds them to the table at index `to`. Lists may be

@@ -18,14 +18,14 @@
 
 /* ---- Calling a plugin's functions ------------------------------------------------------------ */
 
-/* Raises the error on top of the stack again, marked as coming from the plugin of the running
- * guard. Never returns. */
+/* Rethrows the error on top of the stack, which a plugin's function raised, and adds the plugin's
+ * name to it. It uses the upvalues of call_guarded(). Never returns. */
 static int raise_from_plugin(lua_State *L, int status)
 {
     struct policy *p = vm_of(L);
     const struct object *tx = lua_touserdata(L, lua_upvalueindex(2));
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
-        /* This is a rejection. If no rule made it, it still shows where it came from. */
+        /* This is a rejection. If a hook raised it without a `rule`, name the plugin and hook. */
         lua_pushliteral(L, "rule");
         if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(4)) &&
             !sandbox_is_locked(L, -2)) {
@@ -68,7 +68,8 @@ static int call_guarded(lua_State *L)
 
 /* ---- The functions of engine/plugin_runner.lua's `native` ------------------------------------ */
 
-/* guard(f, tx, description[, is_hook]) returns a function that calls f as the owner of `tx`. */
+/* guard(f, tx, description[, is_hook]) returns a wrapper for the plugin's function f. The wrapper
+ * replaces any `tx` argument with the plugin's own `tx`, and attributes errors to the plugin. */
 static int native_guard(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);
@@ -145,8 +146,9 @@ static int native_describe(lua_State *L)
     return 4;
 }
 
-/* Returns whether a plugin may not define a command with this name. It could not hide a built-in
- * command that is older than plugins, and must not hide those that manage policies and plugins. */
+/* Returns whether plugins are forbidden to define a command with this name. That is the case for
+ * built-in commands from before 0.3.0, which cannot be overridden by a plugin, and for those that
+ * manage policies and plugins. */
 static bool is_reserved_command(const struct registry *registry, const char *name)
 {
     const struct command_def *def = registry_find(registry, span_of(name));
@@ -221,7 +223,7 @@ struct plugins_loading {
     struct error error;  /* Why it failed to load. */
 };
 
-/* Returns the state of the loading of plugins that is in progress. */
+/* Returns the state of the running plugins_load() call. */
 static struct plugins_loading *loading_of(lua_State *L)
 {
     return engine_of(vm_of(L))->plugins_loading;
@@ -245,7 +247,7 @@ static int load_current(lua_State *L)
     plugins_push_function(L, "load");
     lua_pushinteger(L, loading_of(L)->current);
     lua_call(L, 1, 0);
-    /* Requests need the other half, and `plugin disable` is one of them. */
+    /* Half of the memory must stay free for requests, including `plugin disable`. */
     if (sb->memory_bytes > limit) {
         (void)lua_gc(L, LUA_GCCOLLECT);
     }
@@ -294,7 +296,7 @@ static int finish_loading(lua_State *L)
     return 0;
 }
 
-/* Forgets the loaded plugins. */
+/* Releases the VM's references to the loaded plugins, and resets p->plugins. */
 static void unload(struct policy *p)
 {
     struct loaded_plugins *plugins = &p->plugins;

@@ -24,7 +24,8 @@ static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
     return rate < 0 ? -share : share;
 }
 
-/* Returns the sum of the rates of the included charge `i` and the included charges next to it. */
+/* Returns the combined rate of charge `i` and the adjacent charges that are also included in the
+ * price, such as several taxes. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;

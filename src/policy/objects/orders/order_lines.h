@@ -27,12 +27,12 @@ struct order_lines {
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);
-/* What a place is called. The names are empty if they are unknown. */
+/* The event ID, seat label, category and currency of a place. Each is empty if it is unknown. */
 struct place_names {
     struct span event, seat, category, currency;
 };
-/* Returns the names of place i of an order whose event has been removed. Events that were removed
- * below feature level 3 have left none. */
+/* Returns the names that were saved for place i of an order when its event was removed. They are
+ * empty if the event was removed below feature level 3. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
 /* Returns the currency of the order's first event, or an empty span if it has none. */
 struct span order_currency(const struct store *s, const struct order *o);

@@ -11,7 +11,7 @@ _Static_assert(TICKET_ORDER_BYTES == ORDER_ID_BYTES, "a ticket code must hold an
 /* The budget that reading or encrypting one ticket uses. */
 #define INSTRUCTIONS_PER_TICKET 20
 
-/* Returns the key of the cluster's ticket codes, or NULL below feature level 3. */
+/* Returns the key that encrypts the cluster's ticket codes, or NULL below feature level 3. */
 static const uint8_t *cluster_key(const struct store *s)
 {
     struct span key = store_record(s, span_of(TICKET_KEY_RECORD));
@@ -23,7 +23,7 @@ bool tickets_enabled(const struct store *s, const struct order *o)
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
 }
 
-/* Returns whether the door accepts the ID of this booked order in place of ticket codes. */
+/* Returns whether check-in accepts the ID of this booked order instead of its ticket codes. */
 static bool tickets_id_admits(const struct store *s, const struct order *o)
 {
     struct order_row state;
@@ -34,7 +34,8 @@ static bool tickets_id_admits(const struct store *s, const struct order *o)
     return state.number[TICKET_STATE_ID_ADMITS] != 0;
 }
 
-/* Decodes a ticket's row. A ticket without a stored identity gets the next serial number. */
+/* Decodes one ticket's stored row and appends the ticket to `all`. If the row does not say which
+ * order issued the ticket, the ticket gets this order's ID and next serial number. */
 static void read_ticket(const struct order *o, struct span encoded, struct tickets *all)
 {
     struct ticket *ticket = &all->ticket[all->count++];
@@ -148,8 +149,9 @@ static bool keep_first_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Returns the next order that holds tickets of `issuer`, or NULL if there is none. `*key` is the
- * position of the search, and must be empty at first. */
+/* Iterates over the orders that received tickets from the order with the ID `issuer`, for example
+ * by a split. Returns the next one, or NULL at the end. `*key` is the cursor, and must be empty at
+ * first. */
 static const struct order *next_holder(const struct store *s, const char *issuer, struct span *key)
 {
     char prefix[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES];

@@ -13,7 +13,8 @@
 #include "base/ticket_cipher.h"
 #include "policy/vm/vm.h"
 
-/* The ID of the issuing order and the ID of the holding order follow, without a separator. */
+/* The prefix of the keys that record which order holds another order's tickets. The rest of such a
+ * key is the ID of the issuing order and the ID of the holding order, without a separator. */
 #define TICKET_HOLDER_PREFIX POLICY_INTERNAL_PREFIX "ticket-holder:"
 
 struct ticket {
@@ -38,9 +39,9 @@ struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);
 
-/* tx:ticket(code) returns the order that has the ticket and the ticket's position in it. For the
- * ID of an order that is not booked or that its ID admits, it returns only the order. Otherwise it
- * returns nil and "void", "order_id" or "unknown". */
+/* tx:ticket(code) returns the order that has the ticket, and the ticket's position in it. If `code`
+ * is an order ID, it returns only the order, provided that the order is not booked or that its ID
+ * is valid for admission. Otherwise it returns nil and "void", "order_id" or "unknown". */
 int tx_ticket(lua_State *L);
 
 #endif

@@ -1,5 +1,6 @@
-/* A policy can use a code in any way, so this file finds a code's effect by evaluating the request
- * again while tx:codes hides that code. Requests without codes pay nothing for this. */
+/* Determines which discount and presale codes affect a request. A policy can use a code in any way,
+ * so this file runs a trial for each code: it evaluates the request again while tx:codes omits that
+ * code, and compares the results. Requests without codes need no trials. */
 #include "policy/tx/orders/code_effects.h"
 
 #include <lauxlib.h>
@@ -17,7 +18,8 @@
 #define OUTCOME_REJECTED (-1)
 #define OUTCOME_UNKNOWN  (-2)
 
-/* Returns whether the current request has a code of its own. */
+/* Returns whether the client gave a --code with the current request. It returns false while the
+ * command acts for a customer on a waiting list. */
 static bool has_codes(const struct policy *p)
 {
     for (size_t i = 0; p->call != NULL && !p->with_codes && i < p->call->values_count; i++) {
@@ -41,7 +43,7 @@ static void push_applied(lua_State *L)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
 }
 
-/* Adds `code` to the set at stack index `set`, or removes it. */
+/* Adds `code` to the set at stack index `set` if `member` is true, and removes it otherwise. */
 static void set_member(lua_State *L, int set, struct span code, bool member)
 {
     vm_push_span(L, code);
@@ -91,8 +93,9 @@ static int64_t quote_total(const struct quote *q)
     return total;
 }
 
-/* Returns the price of the ask at stack index 1, or OUTCOME_REJECTED. Index 2 is whether to
- * evaluate the rules, and index 3 is the ask's order. For use with pcall. */
+/* Evaluates and prices a request without applying it, for use with pcall. Argument 1 points to its
+ * struct ask, argument 2 says whether to evaluate the rules, and argument 3 is the order, if any.
+ * Returns the total price, or OUTCOME_REJECTED if a rule rejects it. */
 static int trial_entry(lua_State *L)
 {
     struct ask ask = *(const struct ask *)lua_touserdata(L, 1);
@@ -121,7 +124,10 @@ static int trial_entry(lua_State *L)
     return 1;
 }
 
-/* Evaluates `ask` without the hidden codes, and returns its price or an OUTCOME_. [-0, +0] */
+/* Prices the request `ask` as if the discount and presale codes in the table `code_effects.hidden`
+ * had not been given. If `rules` is true, it evaluates the rules too. Returns the total price,
+ * OUTCOME_REJECTED if the policy rejects the request, or OUTCOME_UNKNOWN after an error or if too
+ * little budget is left. [-0, +0] */
 static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
 {
     struct policy *p = vm_of(L);
@@ -156,7 +162,8 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
     lua_pushvalue(L, hidden);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.hidden);
     int64_t actual = run_trial(L, ask, rules);
-    /* A code without an effect stays hidden. Of two codes that each open a presale, one counts. */
+    /* A code without an effect stays omitted from the later trials. If two codes each open the same
+     * presale, exactly one of them is therefore reported as applied. */
     for (size_t i = p->call->values_count; i-- > 0;) {
         const struct call_value *v = &p->call->values[i];
         if (!call_value_is_code(v)) {
@@ -182,7 +189,8 @@ static int quote_entry(lua_State *L)
     return 1;
 }
 
-/* Quotes the order at stack index `order` with only the codes that it already has. [-0, +1] */
+/* Computes in `out` what `seats` would cost for the order at stack index `order` with only the
+ * codes that are stored in the order, ignoring those of the current request. [-0, +1] */
 static void quote_without_new_codes(lua_State *L, int order, struct places *seats,
                                     struct quote *out)
 {
@@ -199,8 +207,9 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     }
 }
 
-/* Changes the price of the hold in `ask` by the difference that the request's codes make. Policies
- * check and count a code in their "reseat" rules and hooks, so those must run. [-0, +n] */
+/* Changes the price of the hold `id` by the difference that the request's discount codes make. If
+ * the price changes, this runs the "reseat" rules (only if `rules` is true) and hooks, because
+ * policies check and count codes there. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {

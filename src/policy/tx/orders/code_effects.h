@@ -16,14 +16,15 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
  * [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
-/* Returns which codes tx:codes must omit now. A call that ran out of budget in the middle of a
- * trial does not affect later calls. */
+/* Returns which codes tx:codes must currently omit. The setting applies only to the call that made
+ * it, because a call that runs out of budget cannot reset it. */
 static inline enum hidden_codes code_effects_hiding(const struct policy *p)
 {
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;
 }
 
-/* Removes the codes that are currently hidden from the table {code = true} on top. [-0, +0] */
+/* Removes the codes that are being tested for their effect from the table {code = true} on top of
+ * the stack, so that the policy does not see them. [-0, +0] */
 void code_effects_hide(lua_State *L);
 
 /* tx:code_applied(code) reports one of the request's codes as having had an effect. */

@@ -32,7 +32,8 @@ static struct buf *empty_scratch(lua_State *L)
 
 /* ---- Notes, below feature level 3 ---- */
 
-/* Rejects a patch with a field that a note cannot hold. */
+/* Rejects the request if `patch` sets a field that cannot be stored below feature level 3, where an
+ * order's fields are kept in a JSON value called its note. */
 static void check_fits_in_note(lua_State *L, struct span patch)
 {
     for (unsigned tag = ORDER_NOTE_LAST + 1; tag < ORDER_FIELDS_END; tag++) {
@@ -44,7 +45,8 @@ static void check_fits_in_note(lua_State *L, struct span patch)
     }
 }
 
-/* Applies a patch to the order's note. */
+/* Stores the changed fields in `patch` in the order's note, the JSON value that holds its fields
+ * below feature level 3. Also sets the booking time, unless `booked_ms` is 0. */
 static void save_in_note(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
     int top = lua_gettop(L);
@@ -88,7 +90,8 @@ void notes_drop(lua_State *L, struct span id)
     }
 }
 
-/* Returns the migrated order whose note would have this key, or NULL. */
+/* If `key` has the form of an order's legacy note key, and that order already uses the storage
+ * format of feature level 3, returns the order. Otherwise returns NULL. */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -164,7 +167,8 @@ void charges_save(lua_State *L, struct span id, const struct charges *c)
 
 /* ---- Takes and reseats ---- */
 
-/* Ends a field. An empty one is removed from the patch unless it must delete an existing field. */
+/* Finishes the field of `patch` whose value begins at offset `start`. An empty field means
+ * deletion, so it is kept only if `deletes` is true, and is otherwise removed from the patch. */
 static void end_field(struct buf *patch, size_t start, bool deletes)
 {
     if (patch->len == start && !deletes && !patch->failed) {
@@ -174,8 +178,8 @@ static void end_field(struct buf *patch, size_t start, bool deletes)
     }
 }
 
-/* Appends the field that holds the data of each place. Adjacent places with equal data share a
- * run. */
+/* Appends the field ORDER_TICKET_DATA, with the custom JSON data of each place. Adjacent places
+ * with equal data are stored once, with their number of tickets. */
 static void put_ticket_data(struct buf *patch, const struct places *places)
 {
     size_t field = order_field_begin(patch, ORDER_TICKET_DATA);
@@ -219,7 +223,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (typed && is_new && f->text.len > 0) {
         (void)order_put_guest_contact(patch, f->customer, f->text);
     }
-    /* The store rejects too many tickets with a better message than malformed fields would get. */
+    /* If there are too many tickets, omit their data. The store then reports the limit instead of a
+     * malformed field. */
     if (typed && sale->places->data != NULL &&
         places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
         put_ticket_data(patch, sale->places);
@@ -237,7 +242,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 /* The passes in which the places after a reseat are matched with those before it. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
-/* Returns whether place i of `after` may continue place k of `before` in this pass. */
+/* Returns whether place i of `after` (the order after a move) may inherit the custom data of place
+ * k of `before`. `pass` selects how closely the two must match. */
 static bool continues(const struct places *after, uint32_t i, const struct places *before,
                       uint32_t k, enum data_pass pass)
 {

@@ -1,8 +1,11 @@
 /* Changes the optional fields of orders (store/order_fields.h).
  *
- * From feature level 3 on, these functions migrate an older order and then write typed fields.
- * Below it, they write the order's note, and reject the fields that a note cannot hold. They all
- * raise rejections. A span that they receive may point into the VM's scratch buffer. */
+ * From feature level 3 on, the fields are stored in the order itself ("typed fields"), and an older
+ * order is converted first. Below that level, they are stored as JSON under a separate key (the
+ * order's "note"), and fields that a note cannot hold are rejected.
+ *
+ * All of these functions may raise rejections. A span that they receive may point into the VM's
+ * scratch buffer. */
 #ifndef USHER_POLICY_FIELD_CHANGES_H
 #define USHER_POLICY_FIELD_CHANGES_H
 
@@ -10,7 +13,7 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
-/* Returns whether the cluster's feature level allows typed fields. */
+/* Returns whether the cluster's feature level allows storing fields in the order itself. */
 static inline bool fields_are_typed(lua_State *L)
 {
     return store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS;
@@ -33,16 +36,16 @@ struct sale_details {
 /* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the charges, the request's codes and the data
  * of the places. From feature level 3 on, they are part of that effect. [-0, +0] */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale);
-/* Gives each place of `after` that has no data the data of the place of `before` that it continues
- * or replaces. [-0, +1] */
+/* Carries custom data over a move: each place of `after` without data gets that of the place of
+ * `before` which it keeps or replaces. [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before);
 /* Applies an EFFECT_GIVE, and removes the previous customer's contact details from the metadata.
  * [-0, +0] */
 void give_apply(lua_State *L, const struct effect *f);
 
-/* Policies can reach an order's note with tx:get and tx:set, also after the order has been
- * migrated. These functions return false, and do nothing, unless the key is that of a migrated
- * order's note. */
+/* Emulate tx:get and tx:set on the key of an order's note after the order has been converted to
+ * typed fields, because existing policies may use that key. For any other key, these functions do
+ * nothing and return false. */
 bool note_push_emulated(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool note_set_emulated(lua_State *L, struct span key, struct span json);
 

@@ -12,7 +12,8 @@
 /* Copies the note of an order from before feature level 3, except for the refunds, to an order that
  * was split off it. The store copies typed fields itself. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
-/* Deletes the order's note, if it has one. [-0, +0] */
+/* Deletes the key-value entry that holds an order's fields below feature level 3 (its note), if
+ * there is one. [-0, +0] */
 void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the order's charges. [-0, +0] */
@@ -34,10 +35,11 @@ struct refundable {
     struct ledger_account account;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
-/* Adds a cancellation to the order's `refunds`. The refund is what has been paid beyond the new
- * price, less the non-refundable charges of the cancelled places unless `refund_fees` is set,
- * and less up to `keep` more. `removed` lists those places, or is NULL if all were cancelled.
- * Returns the change in the charges that the venue keeps. [-0, +0] */
+/* Appends a cancellation to the order's `refunds`. The refund is what has been paid beyond the new
+ * price, minus two deductions: the non-refundable charges of the cancelled places (unless
+ * `refund_fees` is true), and an extra fee of up to `keep`. `removed` lists the cancelled places,
+ * or is NULL if all were cancelled. Returns the change in the amount that the venue keeps. [-0,
+ * +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep);
 
@@ -70,8 +72,9 @@ struct quote {
     struct places *places;
     struct charges charges;
 };
-/* Quotes the places `party` for the order at stack index `order`. Pushes the userdata that owns the
- * quoted places, and then the rejection or nil. [-0, +2] */
+/* Computes what the places `party` would cost as a new sale to the customer of the order at stack
+ * index `order`, and stores that in `out`. Pushes the userdata that owns the priced places, and
+ * then the policy's rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
 /* Adjusts each place and charge of the order by the difference between the quotes `old_quote` and

@@ -152,7 +152,8 @@ static int newest_payment_first(const void *a, const void *b)
     return (x->payment < y->payment) - (x->payment > y->payment);
 }
 
-/* Returns the share of `payment`, which is appended if the list lacks it. */
+/* Returns the item for the payment with this ledger serial number, and appends a zeroed one if the
+ * list lacks it. The list must have space for it. */
 static struct payment_share *share_of(struct payment_shares *shares, uint32_t payment)
 {
     for (uint32_t i = shares->count; i-- > 0;) {
@@ -176,7 +177,8 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     struct payment_shares *shares =
         lua_newuserdatauv(L, sizeof *shares + most * sizeof shares->list[0], 0);
     shares->count = 0;
-    /* An entry's effect on a share is its account minus the account of the entry before it. */
+    /* Entries store running totals, so the amount that an entry adds to its payment is its totals
+     * minus those of the preceding entry. */
     struct payment_share *later = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
@@ -205,8 +207,9 @@ static int64_t surplus_of(const struct store *s, struct span id)
     return smaller(-order_balance(o, &account), account.paid);
 }
 
-/* Sets the method of `f` to that of the payment that it names, and returns the payment's reference.
- * The strings are copied to the stack, because effects can move the ledger in memory. [-0, +2] */
+/* Sets f->method to the method of the payment with the serial f->number, and returns that payment's
+ * reference. The strings are copied to the stack, because effects can move the ledger in memory.
+ * [-0, +2] */
 static struct span copy_method(lua_State *L, struct effect *f)
 {
     struct ledger_entry payment;
@@ -238,7 +241,8 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
             continue;
         }
         (void)copy_method(L, &f);
-        /* A refund that is made would settle the owed one first, so this one joins it. */
+        /* Record the refund as completed only if this payment has no outstanding refund, because
+         * the ledger would count it toward that one first. */
         if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
                                 (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
             f.code = LEDGER_REFUND;

@@ -9,8 +9,8 @@
 #include "policy/vm/vm.h"
 #include "store/ledger/ledger.h"
 
-/* How a new booking is paid. If it is all zero, a guest's booking is unpaid and any other is paid
- * elsewhere. */
+/* How a new booking is paid. If the struct is zeroed, a guest's booking is unpaid, and any other
+ * booking counts as paid outside Usher (the method "elsewhere"). */
 struct payment_details {
     struct span method, reference;
     uint64_t booked_ms; /* The original booking time of an imported order, or 0. */
@@ -28,20 +28,24 @@ void money_need_ledger(lua_State *L);
 struct span money_read_method(lua_State *L, int anchor);
 /* Returns the booking time of an import, which is on top of the stack. */
 uint64_t money_read_date(lua_State *L);
-/* Raises an error if the details contradict each other or cannot be recorded. */
+/* Raises an error if the payment details contradict each other or cannot be recorded. `held` says
+ * that the order is a hold, which may not have any. */
 void money_check_details(lua_State *L, const struct payment_details *details, bool held);
 
 /* Returns an EFFECT_LEDGER of this kind for the order, with the current user filled in. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind);
-/* Applies an EFFECT_LEDGER, and runs the `pay` or `refund` hook if it is one of these. */
+/* Applies an EFFECT_LEDGER. If it records a payment or a refund, this also runs the `pay` or
+ * `refund` hook. */
 void money_record(lua_State *L, const struct effect *f);
 
-/* Records the sale of an order that has just been booked. If there are hooks, call it before them
- * so that they see the balance. money_pay_booking() follows in any case. */
+/* money_begin_booking() records the sale of an order that has just been booked. It is needed only
+ * before running hooks, so that they see the balance. money_pay_booking() must be called for every
+ * new booking, and records the sale together with any payment. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details);
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details);
-/* Records the order's changed tickets and price. `kept` is the amount of non-refundable charges
- * that a cancellation retains, or is negative to give up those of earlier cancellations. */
+/* Records in the ledger that the order's tickets or price have changed. `kept` is the amount that
+ * the venue retains from a cancellation as fees. A negative value waives fees that earlier
+ * cancellations retained. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
 /* Transfers what the order has paid beyond its price, up to `most`, to the order `to`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
@@ -49,17 +53,19 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
  * keeps as much as it costs. */
 void money_divide(lua_State *L, struct span id, struct span part);
 
-/* Records the order's sale, and refunds whatever was paid beyond its price. The refund counts as
- * made if the payment was made elsewhere or was complimentary, and is otherwise owed.
+/* Records the order's new price in the ledger, and refunds whatever was paid beyond it. The refund
+ * is recorded as completed if the payment was made outside Usher or was complimentary, and
+ * otherwise as owed.
  *
- * If the client handles the order's money itself, a rise above `price_before` counts as paid
- * elsewhere. Pass PRICE_MAX to leave any rise as a balance. */
+ * If the order is paid outside Usher, a price increase above `price_before` is also recorded as
+ * paid. Pass PRICE_MAX to leave any increase as an unpaid balance. */
 void money_settle(lua_State *L, struct span id, int64_t price_before);
-/* Refunds whatever was paid beyond the order's price. With `always_owed`, a refund of a payment
- * that was made elsewhere is owed too. */
+/* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
+ * Usher is recorded as completed, or as still owed if `always_owed` is true. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
 
-/* What an order has of each payment, newest payment first. */
+/* For each payment of an order, newest first: how much of it still counts as paid, and how much is
+ * owed back to the customer. */
 struct payment_shares {
     uint32_t count;
     struct numbered_share {
@@ -67,11 +73,13 @@ struct payment_shares {
         struct payment_share share;
     } list[];
 };
-/* Returns the shares of the order whose newest entry is `newest`. [-0, +1] */
+/* Returns the paid and owed amounts of each payment of an order. `newest` is the serial number of
+ * the order's newest ledger entry. [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest);
 
 /* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
- * it does so without hooks too, because the ledger can reject a change that has been applied. */
+ * it does so even if the policy has no hooks, because the ledger can reject a change after it was
+ * applied to the order. */
 int money_atomic(lua_State *L, lua_CFunction f);
 /* Pushes the ledger entry with this serial as a table (tx_ledger.c). [-0, +1] */
 void money_push_entry(lua_State *L, uint32_t serial);

@@ -182,7 +182,8 @@ struct reprice_args {
     bool quote; /* Whether to call the price functions for new quotes. */
 };
 
-/* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct shrinking. */
+/* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct
+ * reprice_args. */
 static int reprice_remaining_entry(lua_State *L)
 {
     const struct reprice_args *s = lua_touserdata(L, 2);
@@ -220,7 +221,8 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     lua_settop(L, top);
 }
 
-/* Removes from the order `part` the fixed charges that the order `id` goes on paying. */
+/* After a split, removes the fixed per-order charges from the new order `part` if they still apply
+ * to the original order `id`, so that they are not paid twice. */
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);

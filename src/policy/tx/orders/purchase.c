@@ -66,7 +66,9 @@ static uint32_t count_seats(struct span list)
     return count;
 }
 
-/* Appends the `earlier` refunds and a new one, which lists `seats` seats. */
+/* Appends the encoded `earlier` refunds and then the new `refund`, which covers `seats` places, to
+ * `out`. To limit the size, the new refund loses its list of seats beyond SEATS_LISTED_MAX in
+ * total, and is merged with the last one beyond REFUNDS_MAX. */
 static void put_refunds(struct buf *out, struct span earlier, struct order_row *refund,
                         uint32_t seats)
 {

@@ -12,7 +12,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* The most bytes of a field that a script writes. */
+/* The size limit, in bytes, of a field that a script writes. */
 #define FIELD_BYTES_MAX (64 * 1024)
 
 /* Replaces the value on top of the stack with the contents of the scratch buffer, and returns that

@@ -31,8 +31,8 @@ struct money_request {
     bool owed;
 };
 
-/* Returns the ID of the order at stack index 2. The order may have been dropped if the ledger has
- * entries for it. */
+/* Returns the ID of the order at stack index 2, or raises NOTFOUND. It also accepts the ID of a
+ * deleted order that still has ledger entries. */
 static struct span check_order_id(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
@@ -55,8 +55,8 @@ static uint32_t check_serial(lua_State *L, int index, const char *what)
     return (uint32_t)serial;
 }
 
-/* Reads the arguments (order, options). `names` lists the
- * allowed options. Leaves five values on the stack. */
+/* Reads the arguments (order, options) of tx:pay or tx:refund into `r`. `names` lists the allowed
+ * options, and `what` names the method in error messages. Leaves five values on the stack. */
 static void read_request(lua_State *L, const char *const *names, const char *what,
                          struct money_request *r)
 {
@@ -86,8 +86,9 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
     }
 }
 
-/* Marks a live order as changed, for clients that follow changes. For an order from before feature
- * level 3, this also records its original payment. */
+/* Updates the change time of a held or booked order, so that clients that follow changes see the
+ * new ledger entry. For an order from before feature level 3, this also records its original
+ * payment. */
 static void begin_change(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -97,8 +98,9 @@ static void begin_change(lua_State *L, struct span id)
     }
 }
 
-/* Returns the serial of the order's newest entry of this kind that has the request's reference, or
- * 0. A payment is also found if the order received it by a transfer. */
+/* Detects a repeated payment or refund. Returns the serial number of the order's newest ledger
+ * entry of this kind with the request's reference, or 0. It also finds a payment that was
+ * transferred to this order. */
 static uint32_t find_reference(lua_State *L, const struct money_request *r, enum ledger_kind kind)
 {
     struct ledger_entry entry;
@@ -114,8 +116,9 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
     return 0;
 }
 
-/* Pushes the results of tx:pay and tx:refund: the order, or nil if it was dropped, and the entry.
- */
+/* Pushes the two results of tx:pay and tx:refund: the order, or nil if it was deleted, and the
+ * ledger entry `serial`. If `already` is true, the entry is marked as recorded by an earlier
+ * request. */
 static int push_results(lua_State *L, struct span id, uint32_t serial, bool already)
 {
     if (store_order(vm_store(L), id) != NULL) {
@@ -169,7 +172,8 @@ static int do_pay(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-/* Returns the totals of the payments that the request may refund. */
+/* Returns the total paid and owed amounts of all payments or, unless `payment` is 0, only of the
+ * payment with that serial number. */
 static struct payment_share sum_shares(const struct payment_shares *shares, uint32_t payment)
 {
     struct payment_share sum = { 0 };
@@ -182,8 +186,9 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
     return sum;
 }
 
-/* Sets the default amount of a refund, and raises CONFLICT if the payments do not cover it. Returns
- * the part of the amount that settles owed refunds. */
+/* Validates the amount of a refund, which defaults to what is owed to the customer. Rejects the
+ * request if there is no amount or it exceeds the payments in `sum`. Returns the part of the amount
+ * that pays refunds which were already owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
     int64_t owed = r->owed ? 0 : sum.owed;
@@ -212,7 +217,8 @@ static int64_t take_amount(int64_t *left, int64_t available)
 }
 
 /* tx:refund(order, {amount=, method=, reference=, owed=, payment=}) records a refund, by default of
- * the amount that is owed. It writes one entry for each payment that it returns, newest first. */
+ * the amount that is owed to the customer. The amount is divided among the order's payments, newest
+ * first, with one ledger entry for each. Returns the order and the last entry. */
 static int do_refund(lua_State *L)
 {
     static const char *const names[] = { "amount", "method", "reference", "owed", "payment", NULL };
@@ -357,8 +363,9 @@ static int tx_ledger_page(lua_State *L)
     return serial != 0 ? 2 : 1;
 }
 
-/* tx:waive(order, amount[, to]) gives up some of what the order's cancellations have kept, and
- * returns how much. The money pays the balance of the order `to`, and the rest is owed back. */
+/* tx:waive(order, amount[, to]) waives up to `amount` of the fees that the venue kept when the
+ * order was cancelled, and returns the amount waived. The money first pays the balance of the order
+ * `to`, and the rest is recorded as a refund that is owed. */
 static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);

@@ -110,8 +110,8 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* Raises the order's price to the lowest allowed value if it fell below that when the store
- * subtracted the prices of released places. */
+/* Raises the order's price to 0 if removing places has made it negative. If the previous price
+ * `before` was already negative, that is the lower limit instead. */
 static void clamp_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -171,8 +171,8 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order that has lost some of its places. Without a ledger a booking cannot have a
- * balance, so it then costs at most `price`, which was paid. */
+/* Reprices an order that has lost some of its places. Below feature level 3, no ledger can record
+ * an unpaid balance, so a booking's new price is capped at `price`, which is what was paid. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
                                  int64_t adjustment)
 {
@@ -258,8 +258,9 @@ static bool push_split_rejection(lua_State *L, struct span id)
     return false;
 }
 
-/* Moves the places `p` into a new order with the ID f->id2, and divides the price and the money. A
- * hold is not a sale yet, so both of its parts are then repriced for their smaller parties. */
+/* Moves the places `p` into a new order with the ID f->id2, and divides the price and the payments
+ * between the two orders. If the order is a hold, both parts are then repriced for their smaller
+ * number of places. */
 static void divide_order(lua_State *L, struct effect *f, const struct places *p,
                          struct places *before)
 {

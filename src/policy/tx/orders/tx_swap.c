@@ -88,7 +88,8 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Determines the seats that `side` receives, and quotes its current seats. [-0, +2] */
+/* Sets side->gains to the seats that this order receives from the other one, `from`, and
+ * side->old_quote to today's prices of its seats before the swap. [-0, +2] */
 static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
@@ -158,7 +159,8 @@ static void remove_discount(lua_State *L, const struct side *side)
     }
 }
 
-/* Applies the effect that exchanges the seats. [-0, +1] */
+/* Applies the effect that exchanges the seats of the two orders. `unjudged` records that the rules
+ * are skipped for this swap. [-0, +1] */
 static void do_exchange(lua_State *L, const struct side *one, const struct side *two, bool unjudged)
 {
     remove_discount(L, one);
@@ -280,8 +282,9 @@ static int exchange_entry(lua_State *L)
     return 0;
 }
 
-/* Performs the swap and undoes all of it on error. It passes on the first four arguments, so that
- * the orders stay at stack indexes 2 and 4. */
+/* Performs the swap, with the rules if `rules` is true, and undoes all of it on error. The
+ * protected call receives the first four arguments of tx:swap, so that the orders stay at stack
+ * indexes 2 and 4. */
 static void exchange(lua_State *L, struct side *one, struct side *two, bool rules)
 {
     size_t mark = store_tx_mark(vm_store(L));
@@ -328,6 +331,6 @@ static int do_swap(lua_State *L)
     return 2;
 }
 
-/* A hook or the ledger may reject the swap after it was applied. All effects are then undone, even
- * if the script catches the error. */
+/* Implements tx:swap. A hook or the ledger may reject the swap after it was applied. All effects
+ * are then undone, even if the script catches the error. */
 int tx_swap(lua_State *L) { return money_atomic(L, do_swap); }

@@ -82,7 +82,8 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     lua_settop(L, top);
 }
 
-/* Applies the take or reseat, together with its charges, codes and the data of its places. */
+/* Applies the effect that creates or moves the order, and stores its charges, codes and the custom
+ * data of its places. */
 static void apply_sale(lua_State *L, struct seat_request *t)
 {
     sale_apply(L, &t->f, &(struct sale_details){ t->priced ? &t->charges : NULL, t->places });
@@ -102,7 +103,8 @@ static void set_places(lua_State *L, struct seat_request *t)
 
 /* ---- take --------------------------------------------------------------------------- */
 
-/* Gets the default and maximum duration of a hold, each the shortest among the places' events. */
+/* Sets `*ttl` and `*max` to the default and maximum duration of a hold, in milliseconds. If the
+ * places span several events, the shortest values apply. */
 static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, uint64_t *max)
 {
     *ttl = *max = UINT64_MAX;
@@ -135,8 +137,9 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
     return hold;
 }
 
-/* Confirming an expired hold is a new sale, so its events must be open. The store cannot reject it:
- * older logs contain such sales and must still replay. */
+/* Rejects the confirmation of an expired hold if one of its events is closed, because that is a new
+ * sale. The store cannot make this check, because older logs contain such sales and must still
+ * replay. */
 static void reject_closed_events(lua_State *L, const struct places *seats)
 {
     for (uint32_t i = 0; i < seats->count; i++) {
@@ -264,8 +267,8 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
     }
 }
 
-/* Evaluates and prices a take, and applies its effect. For a late
- * confirmation, the expired order is at stack index 5. */
+/* Evaluates the rules for a new order, prices it, and creates it in the store. For the confirmation
+ * of an expired hold, that order is at stack index 5. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
     money_check_details(L, &t->payment, t->f.until_ms != 0);
@@ -310,7 +313,7 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         lua_pop(L, 1);
     }
     if (!booked) {
-        return; /* If the hook has confirmed the hold, that confirmation did the rest. */
+        return; /* If the hook confirmed the hold, tx:confirm has already recorded the payment. */
     }
     money_pay_booking(L, t->f.id, &t->payment);
     const struct order *o =
@@ -322,8 +325,9 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
     }
 }
 
-/* Reads the places and sets the prices that apply if there is no price function: the original
- * prices for a late confirmation, and 0 otherwise. */
+/* Reads the seats argument of tx:take into t->places. It also sets the prices that apply if the
+ * policy has no price function: the original prices when an expired hold is confirmed, and 0
+ * otherwise. */
 static void read_places(lua_State *L, struct seat_request *t)
 {
     const struct event *ev = lua_isnil(L, 4) ? NULL : vm_check_event(L, 4);
@@ -479,9 +483,9 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
     return count;
 }
 
-/* Rejects a reseat that adds people to a closed event. Existing guests may still change seats, for
- * example at check-in. The store cannot enforce this, because older logs contain such reseats and
- * must still replay. */
+/* Rejects a move that would increase the order's number of places at a closed event. People who
+ * already have a place may still change seats, for example at check-in. The store cannot enforce
+ * this, because older logs contain such moves and must still replay. */
 static void reject_new_guests(lua_State *L, const struct places *after, const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
@@ -494,9 +498,9 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
     }
 }
 
-/* Returns the manual price adjustment (tx:amend) to carry over a reseat. Returns 0 for an order
- * that has lost its per-place prices, which shows as places recorded as free that the policy would
- * charge for. */
+/* Returns the manual price adjustment (tx:amend) that an order keeps when it moves to other seats.
+ * Returns 0 if all of its places are recorded with the price 0 although the policy charges for
+ * them. Such an order has lost its per-place prices, so its total only looks like an adjustment. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), sum = 0;
@@ -589,8 +593,9 @@ static enum verb check_verb(lua_State *L)
     return VERB_TAKE;
 }
 
-/* Validates and completes the ask for joining a waiting list, and returns its empty list of places.
- * [-0, +1] */
+/* Validates the arguments of tx:judge for joining the waiting list of `ev`, and fills in the
+ * matching fields of `ask`. Returns an empty list of places, because no seats are chosen yet. [-0,
+ * +1] */
 static struct places *read_waiting(lua_State *L, struct ask *ask, const struct event *ev)
 {
     if (ev == NULL || ask->size < 1) {
