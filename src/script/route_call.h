@@ -44,7 +44,8 @@ struct route_response {
 /* The callbacks that receive a response. Each of them may release the call. */
 struct route_output {
     void (*respond)(void *arg, const struct route_response *r);
-    /* Sends a part of a stream. After false, the route waits for route_call_resume(). */
+    /* Sends a part of a streamed body. If it returns false, the route pauses until
+     * route_call_resume(). */
     bool (*write)(void *arg, struct span text);
     void (*end)(void *arg); /* The stream is complete. */
     /* The route has failed, before respond() or during its stream. `status` is 500, 503 or 504. The
@@ -66,7 +67,8 @@ void route_call_run(struct route_call *c, const struct route_request *r,
 void route_call_resume(struct route_call *c);
 /* Counts a response that the server sent instead of running the route. */
 void route_call_count(struct route_call *c, int status);
-/* Ends the callbacks. A stream is stopped, but any other route runs to its end. */
+/* Releases the server's reference to the call, after which no callback runs. A route that is
+ * streaming is stopped, but any other route runs to completion. */
 void route_call_release(struct route_call *c);
 
 /* Appends the metrics of plugins and their routes in the Prometheus text format. */

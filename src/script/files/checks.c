@@ -123,7 +123,8 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
-/* Records how one call ended, and finishes the group after its last call. */
+/* Records the error of a `doctor` check or completion function that has ended, if any. After the
+ * last call of its group, it passes all results to the waiting task. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct script_call *q = arg;
@@ -180,8 +181,9 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
     return p;
 }
 
-/* Starts one script function as a task. It runs to completion even if the calling task is
- * killed. */
+/* Starts a task that passes the script's function `fn` (a registry reference) and `text` to the
+ * script runtime's `function`. `what` names the task. It runs to completion even if the calling
+ * task is killed. */
 static void start_call(struct call_group *p, struct vm *vm, const char *what, const char *function,
                        int fn, struct span text)
 {

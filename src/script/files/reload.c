@@ -39,7 +39,7 @@ struct reload {
     struct error error;
 };
 
-/* Frees a reload, and retires any script VMs that it still owns. */
+/* Frees the state of a reload, and marks any script VMs that it still owns for closing. */
 static void reload_drop(struct reload *r)
 {
     for (size_t i = 0; i < r->texts_count; i++) {
@@ -77,7 +77,7 @@ static void read_script_list(struct reload *r)
     }
     script_files_free(r->files, r->count);
     r->files = script_files_new((const char *const *)now.scripts, &r->count);
-    /* If nothing else has changed, the node now runs the whole new profile. */
+    /* If only the list of scripts has changed, the node will match the whole new profile. */
     r->profile_hash =
         now.alike_hash_without_scripts == running->alike_hash_without_scripts ? now.alike_hash : 0;
     config_free(&now);

@@ -48,7 +48,8 @@ enum audience {
     LEADER_ONLY_HANDLERS
 };
 
-/* Returns true if a handler is registered for `hook` and belongs to the audience `to`. */
+/* Returns true if the handler is registered for `hook` and is selected by `to`, which distinguishes
+ * leader-only handlers from the others. */
 static bool handler_matches(enum audience to, const struct handler *h, const char *hook)
 {
     if (strcmp(h->name, hook) != 0) {
@@ -72,7 +73,8 @@ static bool tap_wants(const struct scripts *s, const char *hook)
     return tap->wants != NULL && tap->wants(tap->arg, hook);
 }
 
-/* Returns true if the embedding program or any handler in the audience `to` listens to `hook`. */
+/* Returns true if the program that embeds this node, or any handler that `to` selects, listens to
+ * `hook`. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {

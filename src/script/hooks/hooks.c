@@ -409,8 +409,9 @@ static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
     }
 }
 
-/* Starts the timer for the handler's next run. If `ran` is true, a daily handler skips the next
- * half period, because its timer may have fired slightly early by the wall clock. */
+/* Starts the timer for the handler's next run. `ran` is true if the timer has just fired. A daily
+ * handler then waits at least half a period, so that it does not run twice if its timer fired
+ * slightly early. */
 static void start_period(struct handler *h, bool ran)
 {
     struct env *env = h->vm->scripts->env;

@@ -75,7 +75,7 @@ int host_on_job(lua_State *L)
     return 0;
 }
 
-/* Stores a failure's message without the plugin's secrets. */
+/* Stores the error message of a failed job in its outcome, with the plugin's secrets masked. */
 static void set_error(struct job_task *j, struct span message)
 {
     message = text_beginning(message, sizeof j->error);

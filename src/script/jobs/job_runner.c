@@ -115,7 +115,8 @@ static void schedule_send(struct job_runner *r, uint64_t after_ms)
     }
 }
 
-/* Forgets the outcomes that have committed. After an error, only the leader sends them again. */
+/* Handles the response to `finish-jobs`. On success, it frees the attempts whose outcomes were
+ * sent. After an error, it schedules another try if this node is still the leader. */
 static void on_recorded(struct request *request, const struct answer *response)
 {
     struct job_runner *r = request->arg;
@@ -134,7 +135,7 @@ static void on_recorded(struct request *request, const struct answer *response)
     schedule_pass(r);
 }
 
-/* Sends the outcomes that have not committed as one request. */
+/* Submits the outcomes of finished job attempts to the log in one `finish-jobs` request. */
 static void send_outcomes(void *arg)
 {
     struct job_runner *r = arg;
@@ -242,7 +243,8 @@ static bool is_attempted(const struct job_runner *r, struct span id)
     return a != NULL;
 }
 
-/* Finds the queue's next job in `state` that can start now. `after` is NULL or the previous one. */
+/* Finds the queue's next job in `state` that can start now, and stores it in q->next and
+ * q->has_next. The search starts after the job `after`, or at the beginning if that is NULL. */
 static void find_next(struct job_pass *p, struct due_queue *q, enum job_state state,
                       const struct job *after)
 {
@@ -259,7 +261,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
-/* Adds a queue to the pass if one of its jobs can start. */
+/* Adds a queue to the runner's list of due queues if one of its jobs can start. Always returns
+ * true, which continues the listing. */
 static bool collect_queue(void *arg, const struct job_queue *queue)
 {
     struct job_pass *p = arg;

@@ -43,8 +43,9 @@ static void push_modules(lua_State *L, struct span bundle)
     }
 }
 
-/* Changes the task's call from run(chunk, ...) to prepare(context, run, chunk, ...). Runs in
- * protected mode. */
+/* Makes a client script's task start in lua/node/client_script.lua, which sets up its modules and
+ * dry run. The call run(chunk, ...) becomes prepare(context, run, chunk, ...). Runs in protected
+ * mode. */
 static int insert_preparation(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "command_kind", command_kind },

@@ -38,7 +38,8 @@ static void close_feed(struct script_feed *f)
     }
 }
 
-/* Closes a feed that has missed items, and records `why` for its reader. */
+/* Closes a subscription that has missed items, and stores `why` as the error that feed:next() will
+ * return. */
 static void lose_feed(struct script_feed *f, const char *why)
 {
     f->lost = true;

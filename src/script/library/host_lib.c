@@ -136,8 +136,9 @@ static int add_request_id(struct task *t, struct await *a, int n)
     return n + 2;
 }
 
-/* Returns the session index that the task's reads must reach. It belongs to the console session, to
- * the client of a node command, or otherwise to the task itself. */
+/* Returns a pointer to the newest log index that the task's caller has seen, which lets it read its
+ * own writes. The index belongs to the console session, to the client of a node command, or
+ * otherwise to the task itself. */
 static uint64_t *session_index_of(struct task *t)
 {
     if (t->session != NULL) {

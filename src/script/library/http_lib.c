@@ -86,7 +86,8 @@ static int start_call(const struct vm *vm, struct http_call *call, struct await 
     return sink->call(sink->arg, call, &a->number, &a->error);
 }
 
-/* host.http(method, url, timeout_ms, body or nil, header, ...) */
+/* Implements host.http(method, url, timeout_ms, body or nil, header, ...), which sends an HTTP
+ * request and suspends the task until the response arrives. */
 int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -136,7 +137,8 @@ int node_webhooks(lua_State *L)
     return 1;
 }
 
-/* node.sign_webhook(name, id, seconds, body) -> signatures | nil */
+/* Implements node.sign_webhook(name, id, seconds, body), which returns the signatures of a webhook
+ * message, or nil if there is no such webhook. */
 int node_sign_webhook(lua_State *L)
 {
     struct vm *vm = script_vm(L);

@@ -5,7 +5,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Stores the result of a submission in its await, and wakes the task. */
+/* Passes the result of sending an email to the task that is waiting for it. `e` is NULL on
+ * success. */
 static void on_submitted(void *arg, const struct error *e)
 {
     struct await *a = arg;

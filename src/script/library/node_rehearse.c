@@ -132,8 +132,8 @@ static void put_result(struct run *r)
     }
 }
 
-/* Delivers the result and frees the rehearsal. No callback other than a probe's may be
- * outstanding. */
+/* Passes the rehearsal's result to the waiting task and frees the rehearsal. If a latency probe is
+ * in flight, this is postponed until it returns. No other callback may be pending. */
 static void finish_run(struct run *r)
 {
     r->ended = true;

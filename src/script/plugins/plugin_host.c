@@ -69,7 +69,8 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     lua_pop(L, 4);
 }
 
-/* Implements native.loaded(instance), which keeps what C needs of the PluginInstance. */
+/* Implements native.loaded(instance). It registers the routes and commands of a plugin that has
+ * just loaded, and keeps references to the Lua functions that serve its HTTP requests. */
 static int adopt_instance(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -184,7 +185,8 @@ static bool set_outgoing(struct vm *vm)
     return all != NULL;
 }
 
-/* Gives a new VM its instance and its user, and runs the plugin's plugin.lua in it. */
+/* Initializes a new VM's plugin state and the user plugin:NAME, and runs the plugin's plugin.lua in
+ * it. `record` is the plugin's JSON record from the store. */
 static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
 {
     static const char *const roles[] = { PLUGIN_ROLE, NULL };
@@ -207,7 +209,8 @@ static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
     return code;
 }
 
-/* Loads the plugin of a slot from its record, and retires the version that was running. */
+/* Loads a plugin into a new VM from its stored JSON `record`. The previous VM, if any, is closed
+ * once its tasks have ended. If loading fails, the error is logged and stored in slot->error. */
 static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span record)
 {
     struct error e;
@@ -255,7 +258,7 @@ struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name)
     return slot;
 }
 
-/* Kills the tasks of all versions of a plugin, and retires them. */
+/* Kills the tasks of all loaded versions of a plugin, and marks their VMs for closing. */
 static void stop_plugin(struct scripts *s, const char *name)
 {
     for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -272,7 +275,8 @@ static void stop_plugin(struct scripts *s, const char *name)
     log_info("%s has stopped", name);
 }
 
-/* Adds a slot for an enabled plugin that has none. It is a callback of store_keys(). */
+/* Adds an enabled plugin to the list of this node's plugins, unless it is already there. It is a
+ * callback of store_keys(), and always returns true. */
 static bool add_missing_slot(void *arg, const struct kv *kv)
 {
     struct scripts *s = arg;
@@ -334,7 +338,8 @@ void scripts_update_plugins(struct scripts *s)
     }
 }
 
-/* Schedules a fresh VM for each plugin that ran out of memory, because a leak would never heal. */
+/* Schedules a restart of each plugin that ran out of memory, because leaked memory would otherwise
+ * never be freed. */
 static void restart_exhausted(struct scripts *s, uint64_t now_ms)
 {
     for (struct plugin_slot *slot = s->plugins->slots; slot != NULL; slot = slot->next) {

@@ -1,7 +1,7 @@
 /* Runs one HTTP request as a task in a plugin's VM.
  *
- * The server and the task each hold the call, and it is freed when both have let go. A route that
- * fails is logged and counted here, and the server learns only a status. */
+ * The HTTP server and the task both refer to the call, and it is freed when neither needs it. A
+ * route that fails is logged and counted here, and the server receives only a status code. */
 #define LOG_MODULE "plugin"
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +21,7 @@ struct route_call {
     void *arg;
     uint64_t started_ns, deadline_ms;
     int status;    /* The status of the response, or 0 before it. */
-    bool released; /* The server has let go. */
+    bool released; /* The server has called route_call_release(). */
     bool streams, timed_out;
 };
 
@@ -129,7 +129,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* A complete response that waits behind an earlier one has not been released yet. */
+    /* A complete response may still be unreleased, because it is queued behind an earlier one. */
     bool open = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
     if (open && status == 0) {

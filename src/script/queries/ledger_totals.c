@@ -285,8 +285,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, stru
 
 /* ---- Reports ---- */
 
-/* Returns the number of bounds that are not after a time. It is 0 before the period, the number of
- * the interval plus 1 within it, and run->bounds_count after it. */
+/* Returns how many of the report's interval boundaries are at or before `time_ms`. That is 0 before
+ * the report's period, i + 1 within interval i, and run->bounds_count after the period. */
 static uint32_t bounds_passed(const struct report_run *run, uint64_t time_ms)
 {
     uint32_t low = 0, high = run->bounds_count;
@@ -340,7 +340,8 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
                       : visit_money(&entry, add_to_report, &target, e);
 }
 
-/* Reads up to ENTRIES_PER_CHECK entries of the current block. Its summary may be NULL. */
+/* Adds up to ENTRIES_PER_CHECK ledger entries of the current block to the report. `block` is the
+ * block's summary, used to skip entries outside the period, or NULL. */
 static int report_entries(struct report_run *run, const struct store *s,
                           const struct block_summary *block, struct error *e)
 {
@@ -374,7 +375,8 @@ static int report_totals(struct interval_target target, const struct row_table *
     return 0;
 }
 
-/* Adds the next block to the report, or skips it, or reads some of its entries. */
+/* Advances the report by one step. It adds a whole block's precomputed totals, skips a block
+ * outside the period, or else reads a few individual entries. */
 static int report_step(const struct ledger_summaries *all, const struct store *s,
                        struct report_run *run, struct error *e)
 {

@@ -51,7 +51,8 @@ static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
 
 /* ---- Work in the background ---- */
 
-/* Returns whether the ledger has grown too fast for the busy slices since the previous call. */
+/* Returns whether, since the previous call, the ledger has grown faster than the background
+ * indexing can keep up with. */
 static bool is_burst(struct queries *q, const struct store *store)
 {
     struct env *env = q->scripts->env;
@@ -147,7 +148,8 @@ static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 
 /* ---- node.search ---- */
 
-/* Pushes the IDs of the hits that still exist, and whether the search found one more than that. */
+/* Pushes the IDs of the matching orders that still exist, and whether there are more results. The
+ * search collects one extra hit to detect that. */
 static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
 {
     bool more = run->hits_count == run->limit;
@@ -227,7 +229,7 @@ static const char *const field_names[REPORT_FIELDS] = { "currency", "user",     
 static const char *const sum_names[REPORT_SUMS] = { "payments", "received",      "refunded",
                                                     "tickets",  "ticket_prices", "charges" };
 
-/* [-0, +1] */
+/* Pushes one row of a report as a table with its interval, fields and sums. [-0, +1] */
 static void push_report_row(lua_State *L, const struct report_row *row)
 {
     lua_createtable(L, 0, 1 + REPORT_FIELDS + REPORT_SUMS);

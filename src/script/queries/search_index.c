@@ -177,7 +177,8 @@ static bool require_term(const struct signature_page *page, const struct search_
     return any;
 }
 
-/* Returns the serial that an order must exceed to enter the result. */
+/* Returns the serial number of the oldest hit if the result is full, and otherwise 0. Only an order
+ * with a higher serial number can still be added. */
 static uint64_t serial_to_beat(const struct search_run *run)
 {
     return run->hits_count == run->limit ? run->hits[run->limit - 1].serial : 0;

@@ -44,7 +44,8 @@ static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits
     set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, bits);
 }
 
-/* Signs the first byte of each word, and every three-byte sequence within a line. */
+/* Adds the first byte of each word, and every three-byte sequence within a line, to a signature (a
+ * Bloom filter). */
 static void sign_words(struct search_signature *sig, struct span text)
 {
     const uint8_t *p = (const uint8_t *)text.data;
@@ -158,7 +159,7 @@ static void add_place(struct search_document *d, const struct store *s, const st
     }
 }
 
-/* Adds the labels that an order has kept of the places at removed events. */
+/* Adds the seat labels that an order has saved from removed events to its searchable text. */
 static void add_removed_places(struct search_document *d, const struct store *s,
                                const struct order *o)
 {
@@ -313,7 +314,8 @@ static void sign_term(struct search_term *t)
     sign_words(&t->required[MATCH_PHONE], last_bytes(digits, SUBSCRIBER_DIGITS));
 }
 
-/* Adds a term unless it consists only of punctuation. */
+/* Adds a search term to the query, unless it consists only of punctuation. If `phone` is true, its
+ * digits can also match a phone number. */
 static int add_term(struct search_query *q, struct span text, bool phone, struct error *e)
 {
     struct search_term term = { 0 };

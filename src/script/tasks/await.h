@@ -25,7 +25,8 @@ struct await {
     bool retryable, may_have_run; /* It may be retried; an earlier attempt may have taken effect. */
     struct error first;           /* The UNKNOWN error of that earlier attempt. */
     char id[40];                  /* The generated request ID. */
-    /* Cancels the operation without its callback when the task is freed. May be NULL. */
+    /* Called when the task is freed, to cancel the operation so that its callback never runs. May
+     * be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);
     uint64_t number; /* Identifies the operation for `cancel`. */
 };

@@ -38,9 +38,11 @@ struct vm {
     struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
     const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
     const char *const *outgoing;         /* The URLs that it may request, NULL-terminated. */
-    size_t pins;          /* Requests that keep the VM open, although they may have no task. */
-    uint64_t cpu_paid_ns; /* The monotonic time by which it has waited for the CPU time it used. */
-    bool exhausted;       /* A task has reached the memory limit. */
+    size_t pins; /* Requests that keep the VM open, although they may have no task. */
+    /* The plugin's CPU debt: the monotonic time at which its allowance will have covered its
+     * use. */
+    uint64_t cpu_paid_ns;
+    bool exhausted; /* A task has reached the memory limit. */
 };
 
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);

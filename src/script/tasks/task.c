@@ -380,7 +380,7 @@ static void finish_slice(struct task *t, int rc, int results)
 /* This much of a task's first slice is free, because any request costs the node about as much. */
 #define FREE_START_NS     50000
 
-/* Charges the slice that has just ended to the allowance of the task's plugin. */
+/* Charges the CPU time of the task's latest time slice to its plugin's CPU allowance. */
 static void charge_slice(const struct task *t)
 {
     struct vm *vm = t->vm;
@@ -400,8 +400,9 @@ static void charge_slice(const struct task *t)
     }
 }
 
-/* Returns whether the task must wait for its plugin's allowance. A new task may overdraw it
- * further, so that a plugin's short requests do not wait behind its long computations. */
+/* Returns whether the task must wait because its plugin has used up its CPU allowance. A task that
+ * has not run yet gets twice the allowance, so that a plugin's short requests do not wait behind
+ * its long computations. */
 static bool must_wait(const struct task *t)
 {
     const struct vm *vm = t->vm;

@@ -64,7 +64,8 @@ void task_start(struct task *t); /* t->co must hold the function and its t->args
  * before it returns. */
 void task_start_now(struct task *t);
 void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
-/* Use instead of task_start(). */
+/* Makes a task that could not be set up end with `status` and the error `e`. Call it instead of
+ * task_start(). */
 void task_fail(struct task *t, int status, const struct error *e);
 void task_kill(struct task *t, const char *why);
 void task_drop(struct task *t);          /* Frees the task without calling done(). */
