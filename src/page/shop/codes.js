@@ -4,7 +4,7 @@ import { fill, h } from "../shared/dom.js";
 import { tabStore } from "../shared/storage.js";
 import { translate } from "../shared/text.js";
 
-/** What the node last reported about a code. It has not evaluated a "pending" one.
+/** Whether a code had an effect, as the node last reported. "pending" means that the node has not evaluated it yet.
  * @typedef {"pending"|"applied"|"ignored"} State */
 
 const STORAGE_KEY = "usher-codes";
@@ -14,7 +14,7 @@ const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
 /** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
 let render = () => {};
 
-/** @param {string} [failure] */
+/** Saves the codes for this tab and updates the code field. @param {string} [failure] Why codes were removed. */
 function changed(failure) {
     tabStore.setItem(STORAGE_KEY, JSON.stringify([...codes]));
     render(failure);
@@ -57,7 +57,9 @@ export function recordCodes(response) {
     return response;
 }
 
-/** Updates the codes after a request with them was rejected. @param {import("../shared/api.js").Problem} problem */
+/** Updates the buyer's codes after the node has rejected a request that included them, and removes those that caused
+ * it.
+ * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
     if (problem.rule === "window") recordCodes({ codes_ignored: [...codes.keys()] }); // No code opens this sale.
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;

@@ -19,7 +19,9 @@ export function fetchForms(event, order) {
         .catch(() => []);
 }
 
-/** Returns why a command failed. The venue's command wrote its messages for guests. @param {Problem} problem */
+/** Returns the message that a guest sees when a venue's command fails. The command's own message is used for input
+ * errors, because it is written for guests.
+ * @param {Problem} problem */
 function failureText(problem) {
     const own = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
     return own && problem.detail ? problem.detail : errorMessage(problem, (label) => label);

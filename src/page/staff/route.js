@@ -13,7 +13,8 @@ async function download(response) {
     if (!document.querySelector("main")) document.body.append(`${link.download} was downloaded.`);
 }
 
-/** Sends a form with the login, unless it goes to another place than a plugin. @param {SubmitEvent} event */
+/** Submits a form that posts to a plugin, and adds the staff login. Other forms are left to the browser.
+ * @param {SubmitEvent} event */
 function submit(event) {
     const form = /** @type {HTMLFormElement} */ (event.target);
     /** @param {string} name */

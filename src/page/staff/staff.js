@@ -93,8 +93,10 @@ async function openCurrentView(user, venue) {
         h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
 }
 
-/** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is discarded.
- * @param {User} user @param {string} venue @param {boolean} first */
+/** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is
+ * discarded.
+ * @param {User} user @param {string} venue @param {boolean} first True on page load, when the focus must not be
+ * moved. */
 async function show(user, venue, first) {
     const started = ++generation;
     highlightNavLink();

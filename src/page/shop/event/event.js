@@ -251,7 +251,9 @@ class EventPage {
         if (!basket.isPending()) this.#reportOrder(labels);
     }
 
-    /** Passes the held order on to the private link, screen readers and the embedding site. @param {string[]} labels */
+    /** Saves the held order for the buyer's private link, announces it to screen readers and notifies the embedding
+     * site.
+     * @param {string[]} labels The selected seats. */
     #reportOrder(labels) {
         const order = this.basket.order();
         rememberOrder(order?.order ?? null);
@@ -322,7 +324,7 @@ function refreshWhenVisible(basket) {
     });
 }
 
-/** Returns a note that leads to the open payment of an order. @param {import("../what.js").Order} order */
+/** Returns a note that links to an order whose payment is in progress. @param {import("../what.js").Order} order */
 function pendingNote(order) {
     return h("p", { class: "note" }, translate("pending-seats", { seats: seatsOf(order) }), " ",
         h("a", { href: orderPath(order.order) }, translate("pending-show")));

@@ -36,7 +36,7 @@ export function createWaiting(event, categories, offered) {
     if (email) email.input.required = false;
 
     /** Joins the waiting list, or refreshes the buyer's position if they have already joined.
-     * @param {Criteria} criteria @param {string} [address] The address to store, to which an offer is mailed. */
+     * @param {Criteria} criteria @param {string} [address] The email address to notify when seats are offered. */
     async function join(criteria, address) {
         try {
             // The address comes first, because joining may lead to an offer at once.

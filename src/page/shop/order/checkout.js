@@ -150,7 +150,8 @@ class Checkout {
     /** Returns the text that tells the buyer the current total. */
     #totalText() { return translate("new-total", { price: this.#price() }); }
 
-    /** Sends a change after the earlier ones, and shows the new price. Resolves to whether the change succeeded.
+    /** Runs `send`, which changes an order, after all earlier changes have finished, and then shows the new price.
+     * Resolves to whether it succeeded.
      * @param {() => Promise<unknown>} send */
     #change(send) {
         this.#changes = this.#changes.then(async () => {
@@ -181,7 +182,8 @@ class Checkout {
         });
     }
 
-    /** Books the orders, or leads to the payment. */
+    /** Completes the checkout. It starts the online payment, or books the orders directly if they are free or paid at
+     * the door. */
     async #complete() {
         const orders = this.#orders(), contact = this.contact.read(), { checkout } = this.settings, provider = this.#provider();
         if (checkout || provider !== AT_DOOR) {
@@ -230,7 +232,8 @@ let current = null;
 /** Stops the checkout on display, if there is one. */
 export function stopCheckout() { current?.countdown.stop(); }
 
-/** Renders the checkout for a held order. With a payment provider, it also has the buyer's other holds.
+/** Renders the checkout for a held order. If a payment provider is used, the checkout also includes the buyer's other
+ * holds, so that one payment covers them all.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {Order} order
  * @param {import("../what.js").ShopEvent} event @param {CheckoutOptions} options */
 export async function showCheckout(main, settings, order, event, options) {

@@ -25,7 +25,7 @@ import { linkBox, redirectToDoor, seatsOf, showTicket } from "./ticket.js";
 /** @param {string} id @returns {Promise<Order>} */
 const fetchOrder = (id) => request("GET", `/shop/orders/${encodeURIComponent(id)}`);
 
-/** Returns whether an attempt's money goes back to the buyer. @param {Pick<Attempt, "status">|null} attempt */
+/** Returns whether the money of a payment attempt is being refunded. @param {Pick<Attempt, "status">|null} attempt */
 const isReturned = (attempt) => attempt?.status === "returned" || attempt?.status === "unmatched";
 
 const focusHeading = () => /** @type {HTMLElement|null} */ (document.querySelector("main h1"))?.focus();
@@ -48,9 +48,10 @@ async function orderList(ids) {
 
 /** Renders an order in the view that its state calls for. */
 class OrderPage {
-    /** Whether an embedded shop opened this page only to lead the buyer on to the payment page. */
+    /** Whether an embedded shop opened this page only to redirect the buyer to the payment page. */
     isOnWayToPay = false;
-    /** Whether the attempt that the buyer followed is being returned. It need not be the order's latest one. */
+    /** Whether the payment that the buyer was just making is being refunded. It may not be the order's latest
+     * payment. */
     #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
@@ -90,7 +91,8 @@ class OrderPage {
         if (!this.main.contains(document.activeElement)) focusHeading();
     };
 
-    /** Renders what follows a payment attempt. @param {Attempt} attempt @param {boolean} [abandoned]
+    /** Renders the result of a payment attempt: the tickets if it was paid, and otherwise the order again.
+     * @param {Attempt} attempt @param {boolean} [abandoned] The buyer cancelled the payment, so no error is shown.
      * @returns {Promise<void>} */
     showOutcome = async (attempt, abandoned) => {
         if (attempt.status === "paid") return this.#showBooked(attempt.orders);

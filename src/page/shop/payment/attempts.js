@@ -30,11 +30,12 @@ async function callProvider(method, provider, path, body) {
 /** @param {AttemptId} attempt */
 export const fetchAttempt = ({ provider, payment }) => callProvider("GET", provider, `status/${encodeURIComponent(payment)}`);
 
-/** Abandons an attempt, unless it turns out to be paid. @param {AttemptId} attempt */
+/** Cancels a payment attempt, unless it turns out to be paid, and returns its new state. @param {AttemptId} attempt */
 export const cancelAttempt = ({ provider, payment }) =>
     callProvider("POST", provider, `cancel/${encodeURIComponent(payment)}`, {});
 
-/** Returns the open attempt of the buyer's order, or else its newest one. Returns null unless a plugin of the shop made it.
+/** Returns the order's open payment attempt, or else its newest one. Returns null if there is none, or if its provider
+ * is not one of the shop's payment methods.
  * @param {Order} order @returns {Promise<AttemptId & Pick<Attempt, "status">|null>} */
 export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;
@@ -59,7 +60,8 @@ export async function goToPayment(url, order) {
 /** Returns what is left to pay for some orders, in minor units. @param {Order[]} orders */
 export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.balance ?? order.price), 0);
 
-/** Starts one payment for the orders, and leads to the provider's page. If there is no such page, it calls `reload`.
+/** Starts one payment for the orders, and redirects to the provider's page. If the provider has none, as for a bank
+ * transfer, it calls `reload`.
  * @param {string} provider @param {Order[]} orders @param {() => Promise<void>} reload */
 export async function pay(provider, orders, reload) {
     const attempt = await callProvider("POST", provider, "pay",

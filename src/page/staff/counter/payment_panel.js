@@ -31,7 +31,8 @@ export function paymentPanel(order, show) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order;
     if (order.status === "held" ? paid + owed === 0 : paid + balance + owed === 0 && !order.refunds) return null;
     const errorSlot = h("div");
-    /** The request includes the amount on the screen, so that it never records more than staff have handled.
+    /** Returns a button that records a payment or a refund. Its request includes the amount shown on the screen, so
+     * that it never records more than staff have handled.
      * @param {"pay"|"refund"} command @param {string} label @param {number} amount @param {string} [method] */
     function button(command, label, amount, method) {
         const element = h("button", { id: method ? `${command}-${method}` : command }, label);

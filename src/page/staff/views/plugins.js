@@ -31,8 +31,9 @@ function controlFor(setting) {
         step: setting.type === "number" ? "any" : null, autocomplete: "off", ...typed });
 }
 
-/** Returns the form for a plugin's settings. It sends only what has changed, so it keeps a colleague's other changes.
- * @param {Plugin} plugin @param {HTMLElement} result The place for the confirmation or the error. */
+/** Returns the form for a plugin's settings. It sends only the changed fields, so it does not overwrite other settings
+ * that another admin has changed.
+ * @param {Plugin} plugin @param {HTMLElement} result The element that shows the confirmation or the error. */
 function settingsForm(plugin, result) {
     const fields = plugin.settings.map((setting) => {
         const control = controlFor(setting);
