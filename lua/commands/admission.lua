@@ -154,8 +154,9 @@ local function check_request(req, order)
     end
 end
 
---- Emits the data of the webhook `ticket.admitted` (src/net/webhooks/change_messages.c) for these places, and returns
---- the response. Older nodes would number their webhook messages differently, so it needs feature level 3.
+--- Returns the order's admission status, and emits the data of the webhook `ticket.admitted` for these places
+--- (src/net/webhooks/change_messages.c). It emits nothing below feature level 3, because older nodes would number their
+--- webhook messages differently.
 local function report(tx, req, order, event, places)
     local status = admission_status(tx, order, event)
     if tx.feature_level < LEVEL_WITH_TICKETS then return status end
@@ -182,7 +183,8 @@ local function admit(tx, req)
     return report(tx, req, req.order, event, places)
 end
 
--- Records the scan of one ticket. A place in an area is used up if `admit` has let in as many people as it has tickets.
+-- Records the scan of one ticket, or rejects it if the ticket is already used. A ticket for a standing area also counts
+-- as used once as many people have been admitted there as the order has tickets.
 local function scan_ticket(tx, req, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     local admitted, key = admitted_by_place(tx, order), admissions().key(place)
@@ -214,7 +216,7 @@ local function with_ticket(status, place)
     return status
 end
 
--- Returns the `admit` request that the scan of an order's ID stands for.
+-- Converts a `scan` request whose code is an order's ID into an `admit` request for all of that order's seats.
 local function whole_order(req, order)
     return { order = order, seats = {}, event = req.event, door = req.door, undo = req.undo }
 end

@@ -96,7 +96,7 @@ local function check_repeated_payment(tx, order, req)
 end
 
 --- Handles a rejection by tx:take. Returns the customer's own order if it already has these seats. Otherwise raises the
---- rejection again with a better hint.
+--- rejection again with a better hint. `hold` is the hold's duration in milliseconds, or nil for a booking.
 local function handle_rejection(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
@@ -114,7 +114,7 @@ local function handle_rejection(tx, req, hold, denial)
     error(denial, 0)
 end
 
--- The module is loaded on use, because a copy of this file must load on older nodes.
+-- Returns the module engine.answers. It is loaded on use, because a copy of this file must load on older nodes.
 local function answers() return require "engine.answers" end
 
 --- Implements `hold`, which reserves seats for a limited time.
@@ -166,7 +166,8 @@ local function shortest_ttl(tx, events)
     return least
 end
 
--- Rejects a `best` request that found no seats. If one rule rejected every block, its own message is the most useful.
+-- Rejects a `best` request that found no seats. `reason` and `why` are the failure results of tx:best. If one rule
+-- rejected every block of seats, that rule's message is reported, because it is the most useful.
 local function deny_best(req, reason, why)
     local denial = why and why.denial or {}
     deny { code = denial.code or why and "DENIED" or "TAKEN", message = denial.message or reason,
@@ -262,7 +263,8 @@ local function confirm_order(tx, order, req)
     return tx:take(with_payment(req, { late = order, metadata = metadata }))
 end
 
---- Rejects the request if the amount that the shop has charged (--price) differs from the order's price.
+--- Rejects the request if `wanted`, the amount that the shop has charged (--price), differs from the order's `price`.
+--- `booked` is true if the order was booked before this request, and selects the hint.
 local function check_price(wanted, price, booked)
     if wanted and wanted ~= price then
         deny { code = "CONFLICT", message = ("the order costs %d, not %d"):format(price, wanted),

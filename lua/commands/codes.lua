@@ -1,7 +1,8 @@
 --- The commands that manage vouchers, passes, gift cards and access codes: set-code, remove-code and codes.
 local helpers = require "engine.order_helpers"
 
--- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
+-- Returns the module engine.code_data. It is loaded on use, because a copy of this file must load on older nodes that
+-- lack it.
 local function code_data() return require "engine.code_data" end
 
 local LIST_MAX = 200
@@ -16,12 +17,14 @@ local function set_code(tx, req)
         events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text })
 end
 
+--- Implements `remove-code`, which deletes a stored code.
 local function remove_code(tx, req)
     if not code_data().remove(tx, req.code) then deny { code = "NOTFOUND", message = "there is no such code" } end
     return { code = code_data().normalize(req.code), removed = true }
 end
 
--- Returns the declared and stored codes that sort after `after`, up to one more than a page holds.
+-- Returns the sorted names of the codes that come after `after`: all that the policy declares, and up to LIST_MAX + 1
+-- stored ones, so that the caller can tell whether there is another page.
 local function names_after(tx, after)
     local names, declared = {}, code_data().declared(tx) or {}
     for name in pairs(declared) do

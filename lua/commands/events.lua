@@ -8,7 +8,8 @@ local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000 -- 2001 to 5138 as sec
 local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
 local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
---- This module is required on use, because a copy of this file must load on nodes that do not have it yet.
+--- Returns the time zone module. It is loaded on use, because a copy of this file must load on older nodes that lack
+--- it.
 local function zones() return require "engine.time_zone" end
 
 local function ruleset_names(tx)
@@ -43,8 +44,9 @@ local function check_numeric_start(start)
     end
 end
 
---- Checks a `start` that is text, and completes the attributes. A zone name in the text is replaced by its offset,
---- which other programs and older nodes can read. An event without a `zone` gets the one that its time is in.
+--- Validates the event attribute `start` when it is text, and normalizes `attributes` in place. A zone name in the text
+--- is replaced by its UTC offset, which other programs and older nodes can read. That name also becomes the attribute
+--- `zone` if the event has none.
 local function resolve_start(attributes)
     local start, time_zone = attributes.start, zones()
     local written = time_zone.resolve(start)
@@ -63,8 +65,8 @@ local function resolve_start(attributes)
     if written.zone then attributes.start = time_zone.format(zone, time.ms) end
 end
 
---- Checks and completes `start` and `zone`, because rules cannot count from a start that they cannot read. Values
---- that the event already has are accepted, so that an event stored with a bad one can still be edited.
+--- Validates and normalizes the event attributes `start` and `zone`, because time-based rules need a readable start.
+--- Values that equal the event's `stored` ones are accepted, so that an event with a bad value can still be edited.
 ---@return boolean changed whether `attributes` was modified
 local function check_time(attributes, stored)
     local start, zone = attributes.start, attributes.zone
@@ -79,7 +81,8 @@ local function check_time(attributes, stored)
     return attributes.start ~= start or attributes.zone ~= zone
 end
 
---- Returns the attributes' checked text, or nil if there are none to set. `event` is nil for a new event.
+--- Validates an event's attributes, given as JSON text, and returns the text to store, or nil if `text` is nil. `event`
+--- is the existing event, or nil for a new one.
 local function attributes_of(text, event)
     text = helpers.object_text(text, "attributes")
     if not text then return nil end
@@ -101,7 +104,8 @@ local function merged(event, merge)
     return json.encode(own)
 end
 
---- Returns whether `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a space.
+--- Returns a true value if `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a
+--- space.
 local function is_plan(text)
     return text:find("^%s*[%[{]") or text:find("[\r\n]") or text:find("^%S*%s.*%w%s*%-%s*%a?%d")
         or text:find("^data:")

@@ -31,7 +31,7 @@ end
 
 -- ---- jobs ----------------------------------------------------------------------------
 
---- Returns the queues in a scope, sorted by name.
+--- Returns the job queues that `scope` selects, sorted by name. The scope is a queue, an owner, or "" for all queues.
 local function queues_in(tx, scope)
     local list = json.list {}
     for _, queue in ipairs(tx:job_queues()) do
@@ -72,7 +72,8 @@ local function list_jobs(tx, scope, state, after)
         scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
 end
 
---- Drops or retries the jobs of a scope that are in `states`. Returns their number, and whether more are left.
+--- Drops or retries the jobs that are in `states`, in the queues that `scope` selects. Returns the number of changed
+--- jobs, and whether more are left because of CHANGED_MAX.
 local function change_scope(tx, action, scope, states)
     local changed, more = 0, false
     for _, queue in ipairs(queues_in(tx, scope)) do
@@ -85,7 +86,8 @@ local function change_scope(tx, action, scope, states)
     return changed, more
 end
 
---- Drops or retries one job, or the jobs of a scope. `states` applies if the request has no --state.
+--- Drops or retries the job that the request names, or the jobs of the queues that it selects. `states` lists the job
+--- states to change if the request has no --state.
 local function change(tx, req, states)
     local action, target = req.action, req.target or ""
     if is_id(target) then
@@ -183,7 +185,8 @@ local function repeat_job(tx, job, delay)
     end
 end
 
---- Records one outcome. Returns false if it is stale, because the job is gone or that attempt is already recorded.
+--- Records the outcome of one attempt to run a job. Returns false if the outcome is stale, because the job is gone or
+--- that attempt is already recorded.
 local function record(tx, outcome)
     local job = tx:job(outcome.queue, outcome.id, outcome.repeat_ms ~= nil)
     if not job then return false end

@@ -20,6 +20,7 @@ local function find(tx, name)
     return stored_key
 end
 
+--- Rejects a `key` request that does not name an API key.
 local function need_name(req)
     if not req.name then deny { code = "BADARG", message = "the key needs a name", hint = "key create shop" } end
 end

@@ -25,6 +25,7 @@ local function set(tx, req)
     return { key = key, value = value }
 end
 
+--- Implements `get`, which returns a stored value or rejects the request if there is none.
 local function get(tx, req)
     local value = tx:get(key_of(req.key))
     if value == nil then

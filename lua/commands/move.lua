@@ -1,7 +1,8 @@
 --- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
 
--- Check-ins move with the seats. The module is loaded on use, because a copy of this file must load on older nodes.
+-- Returns the module that moves check-ins along with seats. It is loaded on use, because a copy of this file must load
+-- on older nodes.
 local function admissions() return require "engine.admissions" end
 
 --- Reads the arguments FROM TO [FROM TO]... A new seat inherits the type and data of the seat that it replaces.

@@ -18,6 +18,7 @@ local function response_of(attempt, already)
     return attempt
 end
 
+--- Returns the payment attempt with this ID, or rejects the request.
 local function find_attempt(tx, id)
     return attempts.find(tx, id) or reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, 64))
 end
@@ -30,6 +31,7 @@ local function check_caller(tx)
     end
 end
 
+--- Rejects the request unless `provider` is a valid name for a payment provider.
 local function check_provider(provider)
     if not provider or #provider > 64 or not provider:find "^%l[%l%d_.-]*$" then
         reject("BADARG", "give it with --provider, as in --provider stripe", "the provider needs a lowercase name")
@@ -47,7 +49,8 @@ local function check_reference(tx, attempt, reference)
     end
 end
 
---- Returns the time at which an attempt expires, given its duration from now.
+--- Returns the time `ttl_ms` from now, at which a payment attempt will expire. Rejects the request if the duration is
+--- not positive, or if the attempt would last more than 30 days from `started_at`.
 local function expiry_of(tx, started_at, ttl_ms)
     if ttl_ms <= 0 or tx.now + ttl_ms > started_at + TTL_MAX_MS then
         reject("BADARG", nil, "a payment attempt must last more than 0 seconds and at most 30 days")
@@ -94,7 +97,7 @@ local function start_payment(tx, req)
     return response_of(attempt)
 end
 
---- Responds to a repeated request with the order's newest attempt at the provider.
+--- Returns the response to a retried `start-payment`: the first order's newest attempt at the provider.
 local function started_attempt(tx, req)
     local newest
     for _, attempt in ipairs(attempts.list(tx, { order = req.orders[1].id })) do

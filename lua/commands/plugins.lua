@@ -138,7 +138,8 @@ local function check_command_names(tx, manifest)
     end
 end
 
---- Applies --set and --unset to `values`, and returns the values that the schema knows and the resulting settings.
+--- Applies --set and --unset to a copy of a plugin's setting `values`. Returns the values to store, without those that
+--- the manifest does not declare, and the effective settings, which include the defaults.
 local function apply_settings(req, manifest, values)
     local kept = {}
     for _, field in ipairs(manifest.settings) do kept[field.name] = values[field.name] end
@@ -151,7 +152,8 @@ local function apply_settings(req, manifest, values)
     return kept, check(settings.resolve(manifest.settings, kept))
 end
 
---- Makes a revision the active one, and returns the new record. The revision that it replaces remembers its settings.
+--- Makes a plugin's revision the active one, and stores and returns the plugin's new record. `old` is its previous
+--- record, or nil. The current setting values are saved with the replaced revision, for a later rollback.
 local function activate(tx, req, old, revision, values)
     local manifest = revision.manifest
     check_command_names(tx, manifest)

@@ -90,7 +90,7 @@ local function previous(tx, version)
     return version > 0 and version - 1 or nil
 end
 
--- Returns the version that this request restores when `version` is the newest, or nil.
+-- Returns the version that a rollback request restores if `version` is the newest one, or nil if there is none.
 local function restored(tx, req, version)
     return req.version or version > 0 and tx:policy_record(version) and previous(tx, version) or nil
 end
@@ -124,7 +124,8 @@ end
 -- Other policies may have been deployed since the first request. The response describes the newest version that has
 -- these files, or the one after --expect. It names no version if none of them is still stored.
 
---- Returns the newest stored version with exactly these files, near --expect if that is given, or nil.
+--- Returns the newest stored policy version that has exactly these files, or nil. With --expect N, it considers only
+--- the versions N and N + 1.
 local function version_with(tx, req, files)
     local last = newest(tx)
     local from, to = last, math.max(1, last - VERSIONS_STORED + 1)
@@ -158,8 +159,8 @@ local function version_details(tx, version, extra)
     return version_response(tx, version, extra)
 end
 
--- Releases before 0.3.0 reject these keys of a definition, so copies leave them out. Guests keep their access to a copy
---- without `guest`.
+-- Patterns for the keys of a command definition that releases before 0.3.0 reject. They are removed from the copies
+-- that default_files returns. Guests can still call a copied command that has no `guest` key.
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{}," }
 
 -- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a

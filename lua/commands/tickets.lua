@@ -1,6 +1,7 @@
 --- The commands that show and replace ticket codes: tickets, ticket and reissue.
 
--- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
+-- Returns the module engine.scans. It is loaded on use, because a copy of this file must load on older nodes that lack
+-- it.
 local function scans() return require "engine.scans" end
 
 local STAFF = { operator = true, admin = true }
@@ -16,8 +17,8 @@ local function check_owner(tx, req)
     end
 end
 
--- Builds the response. The order's ID is raw JSON, because otherwise the engine would respond to a repeated request
--- with the order itself.
+-- Implements `tickets`, which lists an order's tickets and whether each was admitted. The order's ID is raw JSON,
+-- because otherwise the engine would respond to a repeated request with the order itself.
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets

@@ -156,8 +156,8 @@ local function seats_of_event(items, event, wanted, before)
     end
 end
 
---- Adds seat labels to the completion candidates, from the order or the event that the line names.
---- If the word so far is `SEAT=` or `COUNT=`, adds the ticket types in the event's price list and returns true.
+--- If the word being typed starts with `SEAT=` or `COUNT=`, adds the ticket types in the event's price list to the
+--- completion candidates and returns true. Otherwise returns false.
 local function ticket_types(items, line)
     local before = items.prefix:match "^[^=]+="
     local event = before and (before:match "^([^:]+):" or event_of(line))
@@ -167,6 +167,8 @@ local function ticket_types(items, line)
     return before ~= nil
 end
 
+--- Adds seat labels to the completion candidates, from the order or the event that the line names. After `SEAT=`, it
+--- adds ticket types instead.
 function by_type.seat(items, line)
     if ticket_types(items, line) then return end
     local event, before = event_of(line), ""

@@ -149,7 +149,8 @@ local function check_digest(members)
     return row("digest", "ok", ("%d of %d nodes were compared at the same index and agree"):format(equal, #members))
 end
 
---- Checks that all members report the same value for `key`. Members without a recent report are ignored.
+--- Returns a report row called `name` that says whether all members report the same value for `key`. `what` names the
+--- values in its text. Members without a recent report are ignored.
 local function check_same(members, name, key, what, advice)
     local first, other
     for _, member in ipairs(fresh(members)) do
@@ -163,7 +164,8 @@ local function check_same(members, name, key, what, advice)
     return row(name, "ok", "the same " .. what .. " everywhere")
 end
 
---- Compares the nodes' time zone data. Older nodes report no version and are left out.
+--- Returns the report row that says whether all members have the same time zone data. Older nodes report no version and
+--- are left out.
 local function check_tzdata(members)
     local missing, versions, first, differ = {}, {}, nil, false
     for _, member in ipairs(fresh(members)) do
@@ -290,7 +292,6 @@ local function check_files(members)
     return row("files", "ok", text)
 end
 
---- Checks whether a script on this node has failed to load or has raised errors.
 --- Returns two members that run different scripts, or nothing. Older nodes report no hash and are left out.
 local function members_with_different_scripts(members)
     local first
@@ -334,7 +335,8 @@ local PLUGIN_PROBLEMS = {
         advice = "fix the plugin, or run `usher plugin disable NAME`" },
 }
 
---- Checks the routes, timers and secrets of plugins. Other nodes report only the kind of a problem.
+--- Appends a report row for each problem with a plugin's routes, timers or secrets. For other nodes, only the kind of
+--- problem is known.
 local function check_plugin_hosts(members, rows)
     local problems = node.plugin_problems()
     for _, known in ipairs(PLUGIN_PROBLEMS) do

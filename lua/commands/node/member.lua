@@ -111,8 +111,8 @@ local function case(when, voters, reachable)
     }
 end
 
---- Returns the voters and the quorum before a change, after it, and after one more failure. The change adds `plus`
---- voters and removes `minus`, of which `lost` are reachable.
+--- Returns the table of voters and quorum before a membership change, after it, and after one more failure. The change
+--- adds `plus` voters and removes `minus` voters. `lost` is how many of the removed voters are reachable now.
 local function forecast(plus, minus, lost)
     local voters, reachable = 0, 0
     for _, member in ipairs(node.members()) do
@@ -133,7 +133,8 @@ local function forecast(plus, minus, lost)
     }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
 end
 
---- Prints the effect on the quorum before a change starts.
+--- Prints how a membership change will affect the quorum. It adds `plus` voters and removes `minus` voters, and `lost`
+--- is how many of the removed voters are reachable now.
 local function print_forecast(ctx, plus, minus, lost)
     local cases = forecast(plus, minus, lost)
     if not cases then return end

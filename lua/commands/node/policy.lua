@@ -57,7 +57,8 @@ local function compare(a, b)
     return out
 end
 
--- Formats the changed lines with some context. Returns nil if nothing has changed.
+-- Formats the result of compare() as a diff, with some unchanged lines around each change. Returns nil if nothing has
+-- changed.
 local function format_changes(changes)
     local keep, any = {}, false
     for i, change in ipairs(changes) do
@@ -258,7 +259,8 @@ end
 
 local UNITS = { s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
--- Reads how long ago ("5m"), ms since 1970, or a date as time() accepts it. Returns nil for any other text.
+-- Converts the value of --since to milliseconds since 1970. It is an age such as "5m", a number of milliseconds since
+-- 1970, or a date that time() accepts. Returns nil for any other text.
 local function parse_since(text)
     local count, unit = text:match("^(%d%d?%d?%d?%d?%d?)([smhd])$")
     if count then return math.max(0, now() - math.tointeger(count) * UNITS[unit]) end

@@ -52,8 +52,8 @@ local function parse_bound(option, text, zone)
     return ms, ms
 end
 
---- Returns the bounds of the period's intervals, and the number of its first day. With `by_day`, each local day is one
---- interval.
+--- Returns the timestamps that delimit a report's intervals, and the number of its first day since 1970. With `by_day`,
+--- each local day is one interval. Otherwise the whole period is one.
 local function intervals_of(req, zone, by_day)
     local from = parse_bound("from", req.from or "today", zone)
     local _, to = parse_bound("to", req.to or "today", zone)

@@ -37,7 +37,7 @@ local function next_command(req, text, last)
     return table.concat(words, " ")
 end
 
---- Returns the ID of the order that a text is a valid ticket code of, or nil.
+--- If `text` is a valid ticket code, returns the ID of the ticket's order. Otherwise returns nil.
 local function order_of_ticket(text)
     local code = text:gsub("[%s-]", "")
     local ticket = #code == TICKET_CODE_LENGTH and usher.call("usher:ticket", { code = code, ["local"] = true })

@@ -20,7 +20,8 @@ local function find(list, name)
         #names > 0 and "the profile has " .. table.concat(names, ", ") or "the profile has no `webhooks`"
 end
 
---- Requests a retry by writing a key. This works from any node, because the sender checks the key every second.
+--- Requests a retry of a webhook's waiting messages by writing a key to the key-value store. This works from any node,
+--- because the sending node checks that key every second.
 local function retry(webhook)
     local done, message, code, hint = usher.set("webhooks/" .. webhook.webhook .. "/retry", now())
     if not done then return nil, message, code, hint end
