@@ -137,8 +137,8 @@ local function with_event(rows)
     return out
 end
 
---- Replaces the `counts` column with one column for each seat status. Returns the rows and the columns.
---- The new columns replace the `counts` column if `in_place` is set, and are appended otherwise.
+--- Replaces the `counts` column with one column for each seat status, and returns the new rows and columns. The new
+--- columns take its position if `in_place` is true, and otherwise come last.
 local function expand_counts(rows, columns, in_place)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end

@@ -9,8 +9,9 @@ local beside_orders, columns_of = answer_rows.beside_orders, answer_rows.columns
 
 local M = {}
 
---- Returns whether a text is a number, a phone number or a single word after its sign, such as "@ann". Programs use
---- those as IDs and expect them unchanged, and a spreadsheet cannot call a function or a program with them.
+--- Returns a true value if text that starts with a formula sign is harmless: a number, a phone number, or one word such
+--- as "@ann". Programs use those as IDs and expect them unchanged, and a spreadsheet cannot call a function or a
+--- program with them.
 local function is_plain(text)
     return tonumber(text) ~= nil or text:find "^%+%d[%d ()./-]*$" or text:find "^[+@-][%w_.@\128-\255-]*$"
 end
@@ -116,8 +117,8 @@ local function price_rows(value)
             "price_decimal" }
 end
 
---- Formats a response. If `header` is false, the header is omitted. A truncated list is reported in the note, not in a
---- row.
+--- Formats a response as CSV. If `header` is false, the header is omitted. For a truncated list, the second result is a
+--- note with the command that continues it.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
     if type(value) == "table" and value.event and value.counts and (value.taken or value.rows) then

@@ -3,7 +3,8 @@
 --- are added at the end.
 local M = {}
 
---- Makes a list of columns. It applies to responses that have the field `key`, which defaults to the first column.
+--- Returns a CSV layout with the space-separated column `names`. The layout applies to responses that have the field
+--- `key`, which defaults to the first column.
 local function layout(names, key)
     local columns = {}
     for name in names:gmatch "%S+" do columns[#columns + 1] = name end

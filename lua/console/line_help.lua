@@ -180,7 +180,8 @@ function M.list_rest(row)
     return row.next, after and (after:match "^'(.*)'$" or after)
 end
 
---- See typed_lines.file.
+--- Finds the next `@FILE` argument of a command line, at or after position `from`. The results are those of
+--- typed_lines.file.
 function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -218,10 +219,12 @@ local function arguments_of(line)
     return words
 end
 
---- See line_values.query. `typed` is "typed" for a line from a terminal.
+--- Returns the Lua statement that evaluates a line's `$` arguments, or nil if it has none (see line_values.query).
+--- `typed` is "typed" for a line from a terminal.
 function M.values_query(line, typed) return line_values.query(arguments_of(line), typed == "typed") end
 
---- See line_values.replace.
+--- Returns the line with its `$` arguments replaced by `results`, the output of the statement from M.values_query (see
+--- line_values.replace).
 function M.with_values(results, line, typed)
     return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
 end
@@ -288,7 +291,8 @@ function M.hint(line)
     return table.concat(parts, " ")
 end
 
---- Returns the prompt for the first missing argument and its default. Returns nil if the line is complete or is Lua.
+--- Returns the prompt for the first missing argument and its default. Returns nil if the line is complete or is Lua. An
+--- argument that has a default is prompted for only if `started` is set, which means that prompting has already begun.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -372,7 +376,8 @@ function M.confirm(line)
     return question_of(danger, words), line
 end
 
---- Like M.confirm, for shell arguments. The second result is the position of --yes, as a string.
+--- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
+--- include --yes, returns nil and its position as a string.
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
@@ -403,7 +408,8 @@ function M.before_words(words)
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 
---- Like M.before_words, for a line.
+--- Returns what to do before confirming a console line: "show" to run it with --dry-run first, "none" to skip the
+--- confirmation, or nil to confirm as usual.
 function M.before(line)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -419,7 +425,8 @@ function M.interrupted_words(words)
         .. "rest; `nodes` shows the members"
 end
 
---- Like M.interrupted_words, for a line.
+--- Returns the message to print if Ctrl-C interrupts this console line during a membership change, or nil for any other
+--- line.
 function M.interrupted(line)
     local definition = command_of(line)
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }

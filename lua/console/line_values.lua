@@ -16,7 +16,8 @@ local function expression_of(text)
     end
 end
 
---- Returns the words that are expressions.
+--- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. Unless a person
+--- `typed` the line, only arguments whose type is in NEVER_TEXT count.
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do

@@ -176,7 +176,8 @@ local function is_table(value)
     return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
 end
 
---- Returns whether an order's `paid` and `balance` tell more than its status and price do.
+--- Returns whether to show the fields `paid` and `balance`. They are hidden for an order whose status and price already
+--- imply them, such as an unpaid hold or a fully paid booking.
 local function has_payment_news(order)
     if not (order.order and order.status and order.balance) then return true end
     if order.status == "held" then return order.paid ~= 0 end
