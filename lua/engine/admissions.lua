@@ -44,8 +44,8 @@ function M.write(tx, order, admitted)
     tx:set_order_field(order, "check_ins", rows)
 end
 
--- Divides a check-in when `leaving` of its `places` places leave the order. Places that were not admitted leave first.
--- Returns the number of admitted places that stay and the number that leave.
+-- Divides the check-in record `one` when `leaving` of the `places` places that it covers leave the order. Places that
+-- were not admitted leave first. Returns the number of admitted places that stay and the number that leave.
 local function divide(one, places, leaving)
     local stay = math.min(one.count, places - leaving)
     return stay, one.count - stay

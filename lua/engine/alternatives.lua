@@ -47,6 +47,7 @@ local function enough_free_seats(events, count, vacated)
     return true
 end
 
+--- Returns whether any of the places is a wheelchair seat or a companion seat.
 local function has_accessible_seat(places)
     for _, place in ipairs(places) do
         local seat = place.seat
@@ -135,7 +136,8 @@ local function areas_of(request)
     return set
 end
 
---- Evaluates the rules and prices for the request with `seats` in place of its own, without changing anything.
+--- Evaluates the request with `seats` in place of its own, without changing anything, and returns the results of
+--- tx:judge. If `rules` is false, it skips the rules and only computes the price.
 local function judge(tx, request, seats, rules)
     return tx:judge { verb = request.verb, customer = request.customer, seats = seats, order = request.order,
         hold = request.hold, metadata = request.metadata, price = true, rules = rules }

@@ -47,7 +47,8 @@ local function copy(answers)
     return out
 end
 
---- Decodes the answers of a request. `values` lacks the members that are null, and `members` has all of them.
+--- Decodes the JSON answers of a request into { values, members, tickets }. `values` omits the members that are null,
+--- and `members` keeps them. `tickets`, if given, has the same two fields for each ticket.
 local function decode(text)
     helpers.object_text(text, "answers")
     local values, members = json.decode(text), require("engine.cjson").decode(text)
@@ -62,8 +63,8 @@ local function decode(text)
     return given
 end
 
---- Returns the `stored` answers with the `given` ones applied. Null and blank text remove an answer. `whose` starts
---- error messages.
+--- Validates the `given` answers against the questions in `asked`, and returns a copy of `stored` with them applied.
+--- Null and blank text remove an answer. `whose` names the order or ticket in error messages.
 local function merged(stored, given, asked, whose)
     local out = copy(stored)
     for name in pairs(given and given.members or {}) do
@@ -166,7 +167,7 @@ end
 
 -- ---- What rules and prices see ---------------------------------------------------------------
 
--- Returns the request's decoded answers if the ask creates an order or books an expired one, and nil otherwise.
+-- Returns the decoded answers of the request `ask` if it creates an order or books an expired hold, and nil otherwise.
 local function given_for(ask, asked)
     local text = asked.any and (not ask.order or ask.order.status == "expired") and ask.given_answers
     return text and decode(text) or nil
@@ -189,8 +190,8 @@ function M.key_of(place)
     return ("%s:%s=%s"):format(place.event.id, place.label, not place.seat and place.type or "")
 end
 
---- Returns the order's stored answers for each of `tickets`. A ticket that the order does not have yet continues one
---- that it gives up at the same event.
+--- Returns the order's stored answers for each of `tickets`. A ticket that is new to the order inherits the answers of
+--- a ticket that the order gives up at the same event.
 local function stored_for(order, tickets)
     local out, old, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
     local used = {}

@@ -26,13 +26,15 @@ local function failing(text, ...)
     return function() error(message, 2) end
 end
 
---- Replaces `xpcall`, whose handler the budget could not interrupt. This handler runs after the stack has unwound.
+--- The sandbox's version of `xpcall`. It calls the handler after the stack has unwound, because the instruction budget
+--- could not interrupt a handler of the real `xpcall`.
 local function late_xpcall(f, handler, ...)
     local results = table.pack(pcall(f, ...))
     if results[1] then return table.unpack(results, 1, results.n) end
     return false, (select(2, pcall(handler, results[2])))
 end
 
+--- Raises the error for reading an undefined global, and suggests a similar name from `globals`.
 local function raise_unknown_global(globals, name)
     local near = type(name) == "string" and did_you_mean.nearest(name, globals)
     error(("there is no global '%s'%s"):format(tostring(name), near and ("; did you mean '%s'?"):format(near) or ""), 3)
@@ -91,7 +93,7 @@ function M.run(options, main)
     for name, value in pairs(options.globals or {}) do globals[name] = value or nil end
     local loaded, loading, module_env, try_require = {}, {}, nil, nil
 
-    -- Returns true and the module, or false and the error.
+    -- Loads a module from the bundle or from the built-in ones. Returns true and the module, or false and the error.
     local function load_module(name)
         local path = name:gsub("%.", "/")
         local file = files[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"

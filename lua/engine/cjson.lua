@@ -49,7 +49,8 @@ local function reported(settings, field)
     return value or 14 -- only `precision` can be unset
 end
 
---- Returns a function that changes the settings for which it gets an argument, and returns all of them.
+--- Returns the cjson configuration function called `name`. That function stores each argument that is not nil in
+--- `settings`, and returns the current values of its settings.
 local function setter(name, settings)
     return function(...)
         local results = {}
@@ -69,6 +70,7 @@ end
 
 -- ---- Instances
 
+--- Returns whether `value` has tables nested more than `depth` levels deep.
 local function is_deeper_than(value, depth)
     if type(value) ~= "table" then return false end
     if depth == 0 then return true end

@@ -18,7 +18,7 @@ M.PREFIX = "\1code:"
 local USED, CURRENCY = "\1code-used:", "\1code-currency:"
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
 
---- Returns the normal form of a code.
+--- Returns a code in the form that is stored and compared: in upper case, without accents or surrounding spaces.
 ---@param text string
 ---@return string
 function M.normalize(text)
@@ -32,7 +32,7 @@ end
 ---@return string
 function M.last_characters(name) return utf8.len(name) >= 8 and name:sub(utf8.offset(name, -4)) or "" end
 
---- Returns whether the ask has the code in any spelling.
+--- Returns whether the request `ask` includes this code, ignoring case, accents and surrounding spaces.
 ---@param ask Ask
 ---@param code string
 ---@return boolean

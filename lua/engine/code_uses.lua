@@ -64,7 +64,8 @@ local function is_spent_by_request(tx, name, code)
         and code_data.describe(tx, name).left == 0
 end
 
--- Returns a name for the discount that no other use of the order has.
+-- Returns the text of a code's discount line on the bill. It gets a number if one of the order's `uses` has the same
+-- text.
 local function discount_text(uses, name, code)
     local ending = code_data.last_characters(name)
     local text = code.text or code.kind == "voucher" and "Voucher " .. name or ending == "" and "Pass"
@@ -75,7 +76,8 @@ local function discount_text(uses, name, code)
     return text
 end
 
---- Returns the uses that an order will have: its current ones, followed by those that the request's codes begin.
+--- Returns the codes that an order will use, as a list of CodeUse: its current ones, followed by the request's new
+--- codes. It stores nothing.
 ---@param order Order|nil
 ---@return CodeUse[] uses
 ---@return table<string, true> new The codes that the order does not use yet.
@@ -145,7 +147,8 @@ local function count_problem(tx, use, code, more, tickets)
     end
 end
 
---- Returns the rejection if the request would exceed a limit of the code, and nil otherwise.
+--- Returns the rejection if the request would exceed a limit of the code in `use`, and nil otherwise. `is_new` is true
+--- if the order does not use that code yet.
 ---@param request CodeRequest
 ---@param use CodeUse
 ---@param is_new boolean
@@ -171,7 +174,8 @@ local function check_use(tx, request, use, is_new)
     end
 end
 
--- Returns the first rejection of the request, or nil.
+-- Checks the limits of all codes in `uses`, and returns the first rejection or nil. `new` is the set of codes that the
+-- order does not use yet.
 local function check_uses(tx, request, uses, new)
     for _, use in ipairs(uses) do
         local denial = check_use(tx, request, use, new[use.code] == true)
@@ -179,8 +183,8 @@ local function check_uses(tx, request, uses, new)
     end
 end
 
---- Reports a problem early, so that dry runs and `tx:judge` show it. The hooks enforce the
---- limits again, because a command can skip the rules.
+--- The rule that checks the limits of codes early, so that dry runs and `tx:judge` show a rejection. The hooks enforce
+--- the limits again, because a command can skip the rules.
 local RULE = policy.rule {
     name = RULE_NAME, on = { "take", "reseat" },
     check = function(tx, ask)
@@ -224,7 +228,7 @@ local function with_discounts(own)
     end
 end
 
--- Returns how much the use lowers the order's price.
+-- Returns how much the code in `use` lowers the order's price.
 local function discount_of(order, use)
     local amount = 0
     for _, line in ipairs(order.lines) do
@@ -235,7 +239,8 @@ end
 
 -- ---- Counting ---------------------------------------------------------------------
 
--- Adds an order to those that share a use, or removes one. The use counts while any of them is held or booked.
+-- Adds `change` (1 or -1) to the number of orders that share one use of a code after a split. The use counts toward the
+-- code's limit while any of them is held or booked. `begins` is true for the first order of a new use.
 local function add_part(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
     local parts = (tx:get(key) or begins and 0 or 1) + change
@@ -243,7 +248,8 @@ local function add_part(tx, use, change, begins)
     if begins or parts == 0 then code_data.add_used(tx, use.code, change) end
 end
 
--- Changes a use to count these tickets.
+-- Sets use.tickets to `tickets`, the number of tickets at each event, and updates the code's counters by the
+-- difference.
 local function count_tickets(tx, use, tickets)
     local before = use.tickets or {}
     code_data.add_used(tx, use.code, sum(tickets) - sum(before))
@@ -254,7 +260,8 @@ local function count_tickets(tx, use, tickets)
     use.tickets = tickets
 end
 
---- Stores the order's uses, and updates the counters for the uses that begin and for the order's current tickets.
+--- Stores the list of codes that the order uses, and updates each code's counters for new uses and for the order's
+--- current tickets.
 ---@param uses CodeUse[]
 local function save(tx, order, uses)
     for _, use in ipairs(uses) do
@@ -268,7 +275,8 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
--- Gives up all uses of an order that has ended.
+-- Subtracts an ended order from the counters of its codes, so that they can be used again, and deletes its list of
+-- codes.
 local function end_uses(tx, order)
     local uses = tx:get(USES .. order.id)
     if not uses then return end
@@ -287,7 +295,8 @@ local function filter(list, keep)
     return out
 end
 
--- Rejects the request if the order exceeds a limit of one of its codes.
+-- Rejects the request if the order exceeds a limit of one of its codes. `new` is the set of codes that it did not use
+-- before, and `given` is true if it has just been transferred to another customer.
 local function enforce(tx, order, uses, new, given)
     local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
         uses, new)
@@ -305,7 +314,8 @@ local function report_applied(tx, name)
     current.used[name] = true
 end
 
--- Pays the order's balance with a gift card that it uses. Returns whether the card has paid for the order.
+-- Pays as much of the order's balance as the gift card in `use` covers. Returns a true value if the card paid something
+-- now, or if the order already used it before this request (`is_new` is false).
 local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
     local valid = card and card.kind == "gift-card" and not (card.to and tx.now >= card.to)
@@ -313,7 +323,8 @@ local function pay_with_card(tx, order, use, is_new)
     return valid and gift_cards.pay(tx, order, use.code, card) or not is_new
 end
 
--- Begins the uses of the request's codes, and updates the others, after an order was created, moved or confirmed.
+-- Applies the request's codes to an order that was created, moved or confirmed, and updates the counters of all its
+-- codes.
 local function update(tx, order)
     if not is_live(order) then return end
     local uses, new = planned_uses(tx, order)
@@ -330,7 +341,8 @@ local function update(tx, order)
     save(tx, order, uses)
 end
 
--- Updates the uses after places were released or cancelled, or after a hold has expired.
+-- Updates the counters of an order's codes after places were released or cancelled, or after a hold has expired.
+-- `remaining` is the order that keeps the other places, if there is one.
 local function shrink(tx, order, _, remaining)
     if not is_live(order) then end_uses(tx, order) end
     if remaining then save(tx, remaining, uses_of(tx, remaining)) end
@@ -338,7 +350,8 @@ end
 
 local function is_not_card(use) return use.kind ~= "gift-card" end
 
--- Shares the order's uses with the part that was split off it.
+-- Copies the order's codes, except gift cards, to `part`, the new order of a split. A fixed discount per order is
+-- divided between the two.
 local function split(tx, order, _, part)
     local uses, shared = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
     for _, use in ipairs(shared) do

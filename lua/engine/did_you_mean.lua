@@ -1,7 +1,7 @@
---- "Did you mean": the known name that an unknown one is probably meant to be.
+--- Suggests the known name that is closest to a misspelled one, for "did you mean" hints.
 local M = {}
 
--- Is `word` short for `name`, as "msg" is for "message"?
+-- Returns whether `word` is an abbreviation of `name`, as "msg" is of "message".
 local function abbreviates(word, name)
     if #word < 3 or word:byte() ~= name:byte() then return false end
     local at = 0
@@ -22,13 +22,13 @@ local function sorted(names)
     return out
 end
 
---- The name nearest to `word`, or nil when none is near.
+--- Returns the name that is most similar to `word`, or nil if none is close.
 ---@param word string
 ---@param names table<string, any> a set; names whose value is false are not offered
 ---@return string|nil
 function M.nearest(word, names)
     local best, least, short = nil, #word // 3 + 2, nil
-    if #word > 63 then return nil end -- it costs as much as both are long
+    if #word > 63 then return nil end -- The cost of a comparison grows with the length of both words.
     -- This is required late, so that plain Lua needs the C library only when there is a suggestion to make.
     local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
@@ -39,7 +39,8 @@ function M.nearest(word, names)
     return best or short
 end
 
---- The end of an error about an unknown name: "; did you mean 'rules'?", or all that there is.
+--- Returns the end of an error message about an unknown name: "; did you mean 'rules'?", or else a list of all known
+--- names.
 ---@param word any
 ---@param names table<string, any>
 ---@return string

@@ -27,8 +27,9 @@ function M.pay(tx, order, name, card)
     return true
 end
 
---- Handles a refund entry of the ledger. If it returns a gift card's payment, an owed refund is made immediately, and
---- a refund that is made goes to the card. Staff can still pay such a refund out with another method.
+--- The hook `refund`, which acts only on refunds of a gift card's payment. A refund that is owed is made immediately,
+--- and a refund with the method "gift-card" is credited to the card. Staff can still pay such a refund out with another
+--- method.
 ---@param order Order
 ---@param entry table The ledger entry.
 function M.refund(tx, order, entry)

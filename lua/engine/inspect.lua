@@ -36,6 +36,8 @@ local function entries_of(state, value, path, depth)
     return entries
 end
 
+--- Formats a table, on one line if it fits. `path` is its position in the whole value, and state.open maps the
+--- enclosing tables to their paths, so that cycles can be reported.
 local function format_table(state, value, path, depth)
     if state.open[value] then return ("<cycle: %s>"):format(state.open[value]) end
     if depth >= DEPTH_MAX then return "{ ... }" end
@@ -48,6 +50,7 @@ local function format_table(state, value, path, depth)
     return "{\n  " .. indent .. table.concat(entries, ",\n  " .. indent) .. "\n" .. indent .. "}"
 end
 
+--- Formats any value that is `depth` levels deep at `path`, and counts it toward VALUES_MAX.
 function format_value(state, value, path, depth)
     local kind = type(value)
     state.values = state.values + 1

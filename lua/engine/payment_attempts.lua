@@ -94,8 +94,8 @@ end
 ---@param attempt Attempt
 function M.save(tx, attempt) write(tx, attempt, true) end
 
---- Gives a new attempt its ID and stores it. It also deletes up to two attempts that are past their retention, which is
---- enough to keep up.
+--- Gives a new attempt its ID and stores it. It also deletes up to two attempts that expired more than KEEP_MS ago, so
+--- old attempts are deleted faster than new ones are added.
 ---@param attempt Attempt
 function M.add(tx, attempt)
     for _, old in ipairs(M.list(tx, {}, nil, 2)) do
@@ -117,7 +117,7 @@ function M.update_lock(tx, order, retry_ms)
         end
     end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    -- An expiry time that differs from the lock's was not set by it.
+    -- The expiry time that the hold would have without the lock. If the two differ, the lock did not set it.
     local own_expiry = is_held and (order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at)
     local is_due = (is_held or order.status == "booked") and order.balance > 0
     tx:set_order_field(order, "payment_lock",
@@ -148,7 +148,8 @@ function M.close(tx, attempt, status)
     M.update_locks(tx, attempt)
 end
 
---- Deletes an open attempt. It no longer counts toward an order's limit, so it must not prolong the hold either.
+--- Deletes an open payment attempt and unlocks its orders. Their holds get no extra time for another try, because a
+--- deleted attempt does not count toward an order's limit of attempts.
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now

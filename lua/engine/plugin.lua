@@ -29,6 +29,7 @@ local function check_keys(what, t, known)
     end
 end
 
+--- Returns `list` if it is a proper list, and raises an error about `what` otherwise.
 local function check_list(what, list)
     local fault = policy.list_fault(check_type(what, list, "table"))
     if fault then fail("%s%s", what, fault) end

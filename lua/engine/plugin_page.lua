@@ -65,6 +65,7 @@ local function read_menu(menu, compiled_routes)
     return out
 end
 
+--- Checks that a plugin's `page.slots` maps known slots of the shop to its JavaScript files, and returns it.
 local function read_slots(slots, files)
     if type(slots) ~= "table" then fail 'page.slots must be a table such as { event = "banner.js" }' end
     for name, file in pairs(slots) do

@@ -112,7 +112,8 @@ local function new_tx(record)
     end }))
 end
 
---- Copies a field of an ask. A place that stands for a suggested seat is a table that inherits from the seat.
+--- Returns a deep copy of one field of the request that rules see. A place that represents a suggested seat inherits
+--- that seat's fields, and so does its copy.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -133,7 +134,8 @@ end
 
 -- ---- Preparing a plugin's parts -----------------------------------------------------------
 
---- Returns a rule as engine/rule_runner.lua runs it.
+--- Returns a plugin's rule in the form that engine/rule_runner.lua runs. `name` is the plugin's name, and `guard` wraps
+--- a function so that it runs with the plugin's own `tx`.
 local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
     local out = copy(original)

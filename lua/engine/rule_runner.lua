@@ -125,7 +125,8 @@ local function at_event(places, event)
     return out, size
 end
 
---- Completes an ask that C has built: sets `after`, and adds the methods and the lazily computed fields.
+--- Completes the request table `ask` that C has built. It sets the field `after`, the status that the seats will have,
+--- and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
     current_tx = tx
     ask.after = ask.after or (ask.order and ask.order.status == "booked" and "booked") or "held"

@@ -47,8 +47,8 @@ end
 ---@field door? string
 ---@field scanned? boolean True if the ticket's own code was scanned.
 
---- Returns the entry of each ticket that is used, by its position. The check-ins of `admit` are assigned to the first
---- tickets of each place that were not scanned.
+--- Returns when and where each used ticket was admitted, by the ticket's position in the order. The command `admit`
+--- names no tickets, so its check-ins are assigned to the first unscanned tickets of each place.
 ---@param order Order
 ---@param check_ins table<string, table> The result of admissions.read.
 ---@return table<integer, Entry>

@@ -37,7 +37,7 @@ M.SEATS_MAX = report.SEATS_MAX
 ---@class Plan
 ---@field rows PlanRow[]
 ---@field areas { name: string, category: string, capacity: integer }[]
----@field notes string[] the doubts, one sentence each
+---@field notes string[] the warnings, one sentence each
 
 ---@class PlanOptions
 ---@field hall? string the hall to read from a table that has several

@@ -10,7 +10,7 @@ local calendar = require "engine.calendar"
 
 local M = {}
 
---- The C functions are loaded on first use, so that plain Lua can load the rules without them.
+--- Returns the C time zone functions. They are loaded on first use, so that plain Lua can load the rules without them.
 ---@return Tzdata
 local function tzdata() return require "engine.tzdata" end
 

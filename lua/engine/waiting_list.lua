@@ -186,8 +186,8 @@ function M.forget(tx, customer)
     return found
 end
 
--- Returns the choices of places for an entry, best first, and whether lack of space is the only reason that there are
--- none.
+-- Returns the lists of places that could be offered to a waiting customer, best first. The second result is true if
+-- there are none only because too few places are free.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
@@ -227,7 +227,8 @@ function M.served_with(tx, event, customer)
     end
 end
 
--- Returns the initial record of what this transaction has done for one event.
+-- Returns the counters for serving one event's waiting list in this transaction: the orders made, and the numbers of
+-- entries served and tried.
 local function new_work()
     return { made = {}, served = 0, tries = 0,
         too_large = {} } -- For each category, the smallest party size that did not fit.
@@ -255,7 +256,8 @@ local function try_entry(tx, event, round, work, wait)
     return true
 end
 
--- Returns the event's unfinished round, or a new round that starts at the front.
+-- Returns the stored progress of the event's unfinished pass over its waiting list (a round), or {} to start at the
+-- front. Unless `continues` is true, the round restarts at its cursor, so that every entry is visited again.
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
@@ -263,8 +265,8 @@ local function load_round(tx, event, continues)
     return { after = round.after, stop = round.after } -- Seats became free: visit every entry once, starting here.
 end
 
--- Advances a round by one pass. Returns true if the event is sold out. Returns false if this transaction has reached
--- its limits, with the cursor in `round.after`. Returns nil if it has tried all entries, or all up to `round.upto`.
+-- Tries the waiting list's entries from the cursor `round.after` on. Returns true if the event is sold out. Returns
+-- false if this transaction has reached its limits. Returns nil if it has tried all entries, or all up to `round.upto`.
 local function run_pass(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
@@ -284,8 +286,8 @@ local function run_pass(tx, event, round, work)
     end
 end
 
--- Repeats passes over the list until one serves no entry. Returns whether the round is finished, and otherwise its
--- state.
+-- Repeats passes over the waiting list until no rejected entry needs another try. Returns true if it has finished, and
+-- otherwise false and the progress to store for the next transaction.
 local function run_round(tx, event, round, work)
     while true do
         local over = run_pass(tx, event, round, work)

@@ -263,7 +263,8 @@ local function find_column(names, wanted)
     return similar
 end
 
---- Reads a line as a header. The second result is the first name in `mapping` that the line lacks.
+--- Interprets the cells `names` as a table's header, and returns the resulting column layout. `mapping` is the parsed
+--- --columns option. The second result is the first column in `mapping` that the line lacks.
 ---@param names string[]
 ---@param mapping { role: string, column: string|integer }[]
 ---@param index integer the line's index

@@ -76,7 +76,7 @@ local function note_row_names(rows, notes)
     end
 end
 
---- Notes likely mistakes.
+--- Adds notes about likely mistakes in a plan: similar names, unusual row names, and seats without coordinates.
 ---@param plan Plan its seats have labels
 ---@param notes PlanReport
 function M.note(plan, notes)

@@ -108,7 +108,8 @@ function M.read_text(text, options, notes)
     return rows
 end
 
---- Returns a function that checks whether --sheet selects a sheet, and the entries that have selected none yet.
+--- Returns a function that checks whether the --sheet option selects a sheet. The second result holds the option's
+--- entries that have not matched a sheet yet, and each call of the function updates it.
 local function sheet_selector(option)
     local unmatched = {}
     for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
@@ -199,8 +200,8 @@ local function member_names(objects)
     return names
 end
 
---- Checks whether decoded JSON is a table, such as [{"row": 1, "number": 1}, {"row": 1, "number": 2}]. If no row
---- appears twice, "seat" is more likely a mistyped "seats" of the short form.
+--- Returns whether decoded JSON is a flat list of seats, such as [{"row": 1, "number": 1}, {"row": 1, "number": 2}],
+--- rather than Usher's own list of rows. If no row appears twice, a member "seat" is more likely a mistyped "seats".
 ---@param source table
 ---@param options PlanOptions
 ---@return boolean

@@ -73,7 +73,7 @@ function M.detect(lines, layout)
     if layout.ruler or filled and 2 * repeats < last - layout.header then layout.cells = cells end
 end
 
---- Checks whether any cell contains a range, or a name followed by seats. Such lines were typed, not drawn.
+--- Returns whether the lines look like typed seat ranges, such as "A 1-24", rather than a grid with one cell per seat.
 ---@param lines PlanLine[]
 ---@return boolean
 function M.looks_typed(lines)
@@ -93,7 +93,7 @@ function M.looks_typed(lines)
     return typed and labels == 0
 end
 
---- Returns the lines that draw a row, and the first column that any of them uses.
+--- Returns the lines of a grid that contain a row of seats, and the first column that any of them uses.
 local function drawn_lines(lines, kinds)
     local drawn, first = {}, math.huge
     for _, line in ipairs(lines) do
@@ -110,7 +110,8 @@ local function drawn_lines(lines, kinds)
     return drawn, first
 end
 
---- Checks whether the first line of a grid numbers the columns above lines of marks.
+--- Returns whether the first line of a grid holds column numbers: it has no seat marks such as "x", but the second line
+--- has.
 local function is_ruler(drawn, kinds)
     local function has(line, kind)
         for _, cell in ipairs(line or {}) do

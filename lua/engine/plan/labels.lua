@@ -65,7 +65,8 @@ local function check_numbers(row, notes)
     end
 end
 
---- Records the range of a counted row. Returns false if it overlaps another row with the same prefix.
+--- Adds the seat numbers of a row that is given as a count of seats to ranges[prefix]. Returns false if they overlap
+--- those of another row with the same label prefix.
 local function add_range(ranges, prefix, row)
     local first, last = row.first, row.first + row.seats - 1
     local list = ranges[prefix] or {}
@@ -77,7 +78,8 @@ local function add_range(ranges, prefix, row)
     return true
 end
 
---- Checks whether a label belongs to a counted row.
+--- Returns whether a label, such as "A12", is within `ranges`, which maps each label prefix to its ranges of seat
+--- numbers.
 local function is_counted(ranges, label)
     if next(ranges) == nil then return false end
     local prefix, number = label:match("^(.-)(%d+)$")
@@ -88,7 +90,8 @@ local function is_counted(ranges, label)
     return false
 end
 
---- Checks whether the prefixes that `prefix_of` returns make all labels unique. Counted rows are compared as ranges.
+--- Returns whether all seat labels would be unique, and not in the set `taken`, if each row used the prefix that
+--- `prefix_of` returns. Rows that are given as a count of seats are compared as ranges.
 local function is_unique(rows, prefix_of, taken)
     local seen, ranges = {}, {}
     for _, row in ipairs(rows) do
@@ -154,7 +157,8 @@ local function section_texts(rows)
     return texts
 end
 
---- Returns the first form that gives every seat a unique label, as a function from a row to its prefix.
+--- Returns a function that gives each row the prefix of its seat labels. It uses the simplest label format that makes
+--- all labels unique and avoids those in the set `taken`.
 local function choose_form(rows, taken)
     local dash, sections, block = can_join(rows) and "" or "-", section_texts(rows), blocks_of(rows)
     local function many_sections()

@@ -19,7 +19,8 @@ local function bad(text, ...) report.reject(nil, nil, nil, text, ...) end
 
 local function article(noun) return (noun:find("^[aeiou]") and "an " or "a ") .. noun end
 
---- Converts 10.0 and "10", which other programs write for an integer.
+--- Converts values such as 10.0 and "10", which other programs write, to an integer. Other values are returned
+--- unchanged.
 local function whole(value)
     if type(value) == "string" and value:find "^%s*%d+%s*$" then value = tonumber(value) end
     return type(value) == "number" and math.tointeger(value) or value
@@ -43,7 +44,8 @@ local function optional(value, wanted, ...)
     return need(value, wanted, ...)
 end
 
---- Returns an optional list. An object in its place, or a null inside it, would silently hide items.
+--- Returns `value` as a list, which is empty for nil. It rejects an object, or a list that contains null, because those
+--- would silently hide items. `what` and the rest format its position for the error.
 local function list_of(value, what, ...)
     local list, count = optional(value, "table", what, ...) or {}, 0
     for _ in pairs(list) do count = count + 1 end

@@ -13,6 +13,7 @@ local M = {}
 
 local HINT = "export the plan again from the editor"
 
+--- Returns `value` if it is a table, and otherwise rejects the plan. `where` and `what` name it in the error.
 local function need_table(value, where, what)
     if type(value) ~= "table" then
         report.reject(where, nil, HINT, value == nil and "%s is missing" or "%s must be a list or an object", what)

@@ -39,7 +39,8 @@ end
 
 -- ---- Where the seats start ----
 
---- Checks whether the seats of a line start at token `i`, given the runs that start there.
+--- Returns whether a typed line's seat numbers start at token `i`, rather than its row's name. `runs` are the seats and
+--- ranges that were parsed from there, and `after` is the index of the token that follows them.
 local function starts_seats(tokens, i, runs, after)
     local first, before = runs[1], tokens[i - 1]
     if first.letters or first.unusual then return false end
@@ -62,7 +63,8 @@ local function starts_seats(tokens, i, runs, after)
     return #runs > 2 and 2 * near >= #runs or second ~= nil and before == ":"
 end
 
---- Reads a row drawn with marks, such as "xxx xxx", from the end of the line.
+--- Reads a row that is drawn with marks, such as "xxx xxx", from the end of a line's tokens. Returns one seat range for
+--- each block of marks (nil for fewer than three seats), and the index of the first mark token.
 local function marked_runs(tokens)
     local i, blocks, runs, count = #tokens, {}, {}, 0
     while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
@@ -172,7 +174,8 @@ end
 
 -- ---- What follows the seats ----
 
---- Applies one remark to `part`: a category, a flag such as "wheelchair", or a count.
+--- Applies one remark after the seats of a typed line to `part`, the seats that it follows. The remark is a category, a
+--- flag such as "wheelchair", or a count. `is_aside` is true if it is in brackets or in a comment.
 local function read_remark(list, is_aside, part, line, notes)
     local text, plain, priced = table.concat(list, " "), {}, false
     for _, word in ipairs(list) do
@@ -203,8 +206,8 @@ local function read_remark(list, is_aside, part, line, notes)
     end
 end
 
---- Reads the remarks from token `i` up to the next range. Returns where that range is, or nil, and the name of its
---- row if the line continues with another row.
+--- Reads the remarks from token `i` up to the next seat range, and applies them to `part`. Returns the index of that
+--- range or nil, and the name of its row if the line continues with another row.
 local function read_remarks(tokens, i, part, line, notes)
     local list, depth, row = {}, 0, nil
     local function flush()

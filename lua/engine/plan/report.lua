@@ -1,4 +1,4 @@
---- Reports what the plan reader could not understand: an error rejects the plan, and a note records a doubt.
+--- Reports what the plan reader could not understand. An error rejects the plan, and a note is a warning that does not.
 --- Both start with the position in the file.
 local M = {}
 
@@ -92,7 +92,8 @@ Report.__index = Report
 ---@return PlanReport
 function M.new() return setmetatable({ notes = {}, kinds = {}, keys = {}, seats = 0 }, Report) end
 
---- Records a doubt. After ten notes with the same format, further ones are only counted.
+--- Records a warning about the plan, at the given position. After ten notes with the same format, further ones are only
+--- counted.
 ---@param line PlanPosition
 ---@param column integer|nil
 ---@param format string
@@ -105,7 +106,7 @@ function Report:note(line, column, format, ...)
     end
 end
 
---- Returns true the first time that it is called with this key, so that a repeated doubt is noted only once.
+--- Returns true the first time that it is called with this key, so that the caller can avoid repeating a warning.
 ---@param key string
 ---@return boolean
 function Report:is_new(key)
@@ -114,7 +115,8 @@ function Report:is_new(key)
     return not known
 end
 
---- Counts seats before they are created, so that an oversized plan is rejected at no cost.
+--- Adds `seats` to the plan's total, and rejects a plan that is too large. Call it before creating the seats, so that
+--- no memory is spent on them.
 ---@param seats number
 function Report:count(seats)
     if seats > M.SEATS_MAX - self.seats then M.too_big(nil, "the plan has more than %d seats", M.SEATS_MAX) end

@@ -94,7 +94,8 @@ end
 
 local function by_number(a, b) return tonumber(a.number) < tonumber(b.number) end
 
---- Puts an aisle between seats such as 12 and 23. A step of two is a missing 13, or the side with odd numbers.
+--- Marks an aisle wherever neighboring seat numbers differ by more than two, as between 12 and 23. A difference of two
+--- is not an aisle, because plans skip 13 or use only odd numbers on one side.
 local function mark_gaps(row, notes)
     local seats = row.seats
     for i = 2, #seats do

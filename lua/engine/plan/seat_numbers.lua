@@ -177,7 +177,8 @@ end
 ---@return boolean
 function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")))] == true end
 
---- Checks whether `run` belongs to the same list of seats as `previous`. `following` is the token after it.
+--- Returns whether the seat or range `run` belongs to the same list of seats as `previous`. `separated` is true if a
+--- separator such as a comma is between them, and `following` is the token after `run`.
 local function continues(previous, run, separated, following)
     if not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)]) then
         return false

@@ -214,7 +214,7 @@ function Reader:numbering(line)
     return (key == "" or key == "all" or key == "both" or key == "consecutive") and "" or " " .. text
 end
 
---- Returns the runs of seats that a line of an ordinary table names, and the column that they came from.
+--- Returns the seats and seat ranges that a line of a table (not a grid) names, and the column that they came from.
 function Reader:runs(line)
     local at = self.at
     local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
@@ -251,7 +251,8 @@ function Reader:runs(line)
     return runs, column
 end
 
---- Returns the row of a run, and the run itself unless its text has to be the seat's number, like S1 in row A.
+--- Returns the name of the row that the seat or range `run` is in, and the run to use. If a seat such as S1 is listed
+--- in another row, such as A, its whole text becomes its number. A range in the wrong row is rejected.
 function Reader:place(run, row, line, column)
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
@@ -399,7 +400,8 @@ function Reader:row_key(line)
     return key
 end
 
---- Checks whether a column has one plain number for each value of `key_of`, which makes it a count.
+--- Returns whether a column looks like a count: it holds exactly one plain number for each group of lines. `key_of`
+--- returns a line's group.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
@@ -413,8 +415,8 @@ function Reader:has_one_number_each(data, column, key_of)
     return found
 end
 
---- Detects columns in which every seat is a label such as 1A, or such as 1-12. On its own, each would be a seat
---- number with a suffix, or a range.
+--- Returns "lettered" if every seat in the columns `cells` is a label such as 1A, "dashed" if every one is a label such
+--- as 1-12, and otherwise nil. A single such cell would be read as a seat number with a suffix, or as a range.
 function Reader:find_label_form(data, cells)
     local lettered, dashed, repeated, seen = true, true, false, {}
     for _, line in ipairs(data) do
@@ -522,8 +524,8 @@ function Reader:note_columns(data, header, unused)
     end
 end
 
---- Suggests the unused column that most likely tells two lines with the same seat apart: the one whose value
---- changes least often.
+--- Returns the hint for two lines that have the same seat. It suggests the unused column that most likely tells them
+--- apart, which is the one whose value changes least often.
 function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest = nil, #data
     for i = 1, math.min(#unused, 50) do
@@ -541,7 +543,8 @@ function Reader:duplicate_hint(data, unused, line, other)
         or "correct the number, or add a column 'section' that tells the two seats apart"
 end
 
---- Compares the numbers in a line of totals with the seats that were read.
+--- Adds a note if the number in a line of totals equals neither the seats read since the previous total (`since_last`)
+--- nor `all` seats read so far.
 function Reader:check_total(total, since_last, all)
     local text = whole_number(total[self.at.count or self.at.seat] or "")
     local number = text:find "^%d+$" and tonumber(text)

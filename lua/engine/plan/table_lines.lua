@@ -7,7 +7,8 @@ local M = {}
 
 local quote = report.quote
 
---- Rejects a cell that holds what a spreadsheet made of the user's input: an error value or a date.
+--- Rejects the plan if a cell holds a spreadsheet's error value, or a date into which a spreadsheet converted the
+--- input.
 ---@param line PlanLine
 ---@param column integer
 ---@param what string the cell's role, such as "seat"
@@ -115,7 +116,8 @@ local function is_lone_seat(line, column, layout)
         and (column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil)
 end
 
---- Checks whether a number that is alone in the last line is a total: every other line names its row.
+--- Returns whether a number that is alone in the table's last line is a total. It is if all lines in `data` name their
+--- row.
 local function is_bare_total(line, column, data, at)
     if #data < 2 or not at.row or column ~= at.seat and column ~= at.count or not line[column]:find "^%d+$" then
         return false
@@ -186,7 +188,8 @@ local function select_lines(lines, layout, notes)
     return data
 end
 
---- Reports the lines above the header. If the table has headings, the last title is the first of them.
+--- Adds a note for each ignored line above the header. If the table has section headings, but none for its first lines,
+--- the line just above the header becomes their heading.
 local function read_titles(lines, layout, data, notes)
     for i = 1, layout.header - 1 do
         local text = text_of(lines[i])
@@ -268,7 +271,8 @@ local function find_hall(names, first_lines, list, wanted)
     return found[1]
 end
 
---- Returns the lines of the hall `wanted`. Without a choice, several halls form one chart only if they share no row.
+--- Returns the lines of the hall `wanted`. If no hall was chosen, it returns all lines as one chart, and rejects the
+--- plan if two halls have the same row.
 local function select_hall(data, layout, wanted, notes)
     if #layout.halls == 0 or #data == 0 then return data end
     local at, list = layout.at, varying_columns(data, layout.halls)
@@ -303,7 +307,7 @@ local function select_hall(data, layout, wanted, notes)
     return selected
 end
 
---- Checks whether two lines have the same `key` but different values in `column`.
+--- Returns whether any two lines have the same values in `key_columns` but different values in `column`.
 local function divides(data, column, key_columns)
     local seen = {}
     for _, line in ipairs(data) do

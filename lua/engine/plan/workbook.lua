@@ -53,6 +53,7 @@ end
 local Book = {}
 Book.__index = Book
 
+--- Adds an empty sheet to the workbook and returns it. Rejects a workbook with too many sheets.
 function Book:add_sheet(name, hidden)
     if #self.sheets == SHEETS_MAX then report.too_big(nil, "the workbook has more than %d sheets", SHEETS_MAX) end
     local sheet = { name = words.trim(name or ""), hidden = hidden, lines = {}, by_number = {}, merges = {} }
