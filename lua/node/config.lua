@@ -140,8 +140,8 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns the text whose hash nodes compare. It includes the webhook secrets, because receivers would reject the
--- messages of a new leader that signs with another one.
+-- Returns the settings that must be the same on all nodes, as the text whose hash they compare. It includes the webhook
+-- secrets, because receivers would reject the messages of a new leader that signs with another one.
 local function shared_text(profile, quote, ignored_key)
     local shared = {}
     for _, key in ipairs(keys) do

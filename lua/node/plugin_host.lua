@@ -70,7 +70,8 @@ local function callable_commands(definition)
     return names
 end
 
---- Returns the plugin's `usher` table. The service enforces the same list; this check points to the line at fault.
+--- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
+--- the same list, but this check reports the line at fault.
 local function new_usher(state, services)
     local function declared(name)
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
@@ -139,7 +140,7 @@ local function add_storage(ctx, name, services)
     function ctx:keys(prefix, after) return run(self, "plugin-keys", { name, prefix or "", after = after }).keys end
 end
 
---- Returns a copy of a node command whose `ctx` also has the members of the plugin's.
+--- Returns a copy of a plugin's node command whose context also has the members of the plugin's `ctx`.
 local function with_context(command, ctx)
     local copy, inherits = {}, { __index = ctx }
     for key, value in pairs(command) do copy[key] = value end

@@ -16,6 +16,7 @@ local TYPES = {
 }
 local EXPECTED = { int = "a whole number", file = "the text of a file; write @FILE" }
 
+--- Returns how a script's argument or option appears in its usage line, such as "@FILE" or "--limit N".
 local function label(argument, is_option)
     local name = argument.meta or argument[1]:upper()
     if not is_option then return argument[2] == "file" and "@" .. name or name end
@@ -38,6 +39,8 @@ local function help_text(name, declaration)
     return line, ("%s\n%s\n%s"):format(line, declaration.summary or "", table.concat(lines))
 end
 
+--- Parses a script's command-line `words` according to its declaration, and returns the values by name with defaults
+--- filled in. Invalid input raises BADARG with `usage` as the hint.
 local function parse_arguments(words, declaration, usage)
     local values, options, positions, position, i = {}, {}, declaration.args or {}, 0, 1
     for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end
@@ -108,6 +111,8 @@ local function find_header(text, required)
     reject(nil, "%s", problem or "the file needs a header row with the columns " .. table.concat(required, ", "))
 end
 
+--- Implements script.rows: parses CSV text into one table per row, keyed by column name. It raises BADARG if a cell in
+--- one of the `required` columns is empty.
 local function read_rows(text, required)
     local rows, header, columns = find_header(text, required)
     local records, width = {}, #rows[header]
@@ -170,6 +175,8 @@ local function send_writes(context, writes)
     return outcomes
 end
 
+--- Implements script.batch: runs the commands in order, sending consecutive writes together, and returns the failures.
+--- If `on_result` is given, it is called with each command's position and results.
 local function run_batch(context, commands, on_result)
     local prefix, failures, first = "", {}, 1
     for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end -- It starts each request ID.

@@ -66,7 +66,8 @@ local function argument_schema(command, argument)
     return whole
 end
 
--- Returns the arguments with these names. One that a policy's version of the command lacks is left out.
+-- Returns the definitions of a command's arguments that are listed in the space-separated `names`. A name is skipped if
+-- the command lacks it, as a policy's version of the command may.
 local function select_arguments(command, names)
     local own, selected = {}, {}
     for _, argument in ipairs(command.args) do own[argument.name] = argument end
@@ -101,7 +102,8 @@ local function error_responses(input, command)
     return responses
 end
 
--- A user's command may declare no type, or a wrong one. That must not make the whole document unavailable.
+-- Returns the OpenAPI response for a successful command. If a user's command declares no response type or an invalid
+-- one, the response is untyped, so that the rest of the document is still available.
 local function command_response(command)
     local ok, result = pcall(schema.of, command.response or "any")
     return { description = ok and "The command succeeded." or ("The response is untyped: %s."):format(result),

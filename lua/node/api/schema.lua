@@ -19,7 +19,8 @@ local UNITS = { time = " In milliseconds since 1970.", money = " In minor units,
 local declared = { ErrorCode = {} }
 for _, declaration in ipairs(types) do declared[declaration.name] = declaration end
 
--- Uses `enum` or a list of types where possible, because client generators handle those better than `anyOf`.
+-- Returns a JSON Schema that accepts any of the schemas in `choices`. It uses `enum` or a list of types where possible,
+-- because client generators handle those better than `anyOf`.
 local function union_of(choices)
     if #choices == 1 then return choices[1] end
     local values, names = {}, {}
