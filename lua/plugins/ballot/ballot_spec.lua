@@ -6,6 +6,7 @@ describe("ballot", function()
             events = { gala = { attributes = { ballot = true } }, plain = {} } }
     end
 
+    --- Returns the command line that enters a guest into the ballot for two tickets.
     local function entry(name, email)
         return ('enter-ballot gala %s 2 {"name":"%s","email":"%s@example.com"}'):format(name, name, email or name)
     end

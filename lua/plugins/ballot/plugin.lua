@@ -53,11 +53,13 @@ local draw = command {
     end,
 }
 
+--- Rejects a guest's request for seats at an event that is sold by ballot.
 local function only_by_lot(tx, ask)
     if tx.user.guest and has_ballot(tx, ask.event) then return nil, { message = "This event is sold by ballot." } end
     return true
 end
 
+--- Deletes a customer's ballot entries, and returns whether there were any.
 local function forget(tx, customer)
     local keys = tx:keys(("entry/%s/"):format(customer))
     for _, key in ipairs(keys) do

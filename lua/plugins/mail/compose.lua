@@ -78,7 +78,7 @@ local function event_section(translate, event, site, attachments)
     return section
 end
 
---- Returns the sentences about money.
+--- Returns the mail's translated sentences about the refund, the total and the open balance, as far as they apply.
 ---@param facts MailFacts
 local function amount_lines(translate, facts)
     local job, lines = facts.job, {}
@@ -162,7 +162,7 @@ local function render_text(view)
     return table.concat(paragraphs, "\n\n") .. "\n"
 end
 
---- Returns the argument for `mail`.
+--- Builds a mail from the result of `mail-content`, and returns the table to pass to `mail`.
 ---@param facts MailFacts
 ---@param ctx PluginContext
 ---@return MailMessage

@@ -36,7 +36,8 @@ function M.address(order)
     return contact and contact.email ~= "" and contact.email or nil
 end
 
---- Returns a tag that changes when the order is given away or its customer is forgotten.
+--- Returns a hash of the order's ID and customer. A job stores it to detect that the order was given away or its
+--- customer was forgotten.
 ---@param order Order
 ---@return string
 function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
@@ -97,8 +98,8 @@ local function describe_tickets(tx, order, only)
     return events
 end
 
---- Returns the key for the link to an order. A key opens all of a guest's orders, so there is none if the guest has
---- also ordered for another address.
+--- Returns the guest key for the link to an order, or nil. A key opens all of a guest's orders, so it is withheld if
+--- the guest has also ordered with another e-mail address.
 local function link_key(tx, order)
     local address = M.address(order):lower()
     local key = tx:guest_key(order.customer)

@@ -11,6 +11,7 @@ local function new_house(settings)
     return house
 end
 
+--- Returns the contact details of a buyer, as JSON text.
 local function contact(email, language)
     return ('{"name":"Ann","email":"%s","language":"%s"}'):format(email or "ann@example.org", language or "en")
 end
@@ -29,6 +30,7 @@ local function new_mail(house, duration)
     return { table.unpack(house:sent_mail(), before + 1) }
 end
 
+--- Advances the clock, asserts that exactly one mail is sent, and returns that mail.
 local function only_mail(house, duration)
     local sent = new_mail(house, duration)
     assert.equal(1, #sent)

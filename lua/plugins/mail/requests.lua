@@ -37,7 +37,8 @@ function M.resend_route(ctx, req)
     return { status = 202, body = { accepted = true } }
 end
 
---- Runs the job that mails the newest bookings of a requested address again.
+--- The job `find`. It looks up the newest bookings with the e-mail address that a visitor entered, and mails their
+--- tickets again.
 ---@param ctx PluginContext
 ---@param job RunningJob
 function M.find_orders(ctx, job)
@@ -75,7 +76,8 @@ function M.wait_route(ctx, req)
         { email = body.email, language = language or nil, event = body.event, expires_at = now() + 366 * DAY_MS })
 end
 
---- The hook `take`. If the waiting list has made this hold, the stored address moves to it and gets the offer.
+--- The hook `take`. If the waiting list created this hold, it moves the guest's stored e-mail address to the order and
+--- queues a mail with the offer.
 ---@param tx Tx
 ---@param order Order
 function M.mail_offer(tx, order)

@@ -47,7 +47,8 @@ end
 
 local function is_booked_with_address(order) return order.status == "booked" and content.address(order) ~= nil end
 
---- Confirms a new booking. An import has an earlier booking time, and its buyer already has tickets.
+--- The hook that mails the tickets of a new booking. It skips imported orders, which have an earlier booking time,
+--- because their buyers already have tickets.
 function M.booked(tx, order)
     if is_booked_with_address(order) and order.booked_at >= tx.now then send_tickets(tx, order, "booked") end
 end
@@ -57,7 +58,8 @@ function M.reseat(tx, order)
     if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
 end
 
---- Sends the new holder the tickets. A transfer erases the contact, so only the job can see whether one was set again.
+--- The hook that mails the tickets to an order's new holder. A transfer erases the contact details, so the job checks
+--- later whether an address has been set again.
 function M.give(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
@@ -75,7 +77,8 @@ function M.cancel(tx, order, gone)
         amount = order.balance < 0 and -order.balance or nil, currency = order.currency })
 end
 
---- Reports a refund once it has been made. Complimentary tickets return no money.
+--- The hook that mails the buyer once a refund has been made. It skips complimentary tickets, for which no money is
+--- returned.
 function M.refund(tx, order, entry)
     if entry.kind == "refund" and entry.method ~= "comp" and content.address(order) then
         M.enqueue(tx, order, "refund", { amount = entry.amount, currency = entry.currency })

@@ -58,6 +58,7 @@ end
 
 local STATUSES = { paid = "paid", expired = "expired", failed = "failed", canceled = "failed" }
 
+--- Returns whether a Mollie payment has any refund or chargeback.
 local function has_returns(payment)
     return from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0
 end

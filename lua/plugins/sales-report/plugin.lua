@@ -42,6 +42,7 @@ local function sales(from, to, by)
     return rows, problem
 end
 
+--- Serves the sales page for the period in the query, or else for the last `days` days.
 local function show(ctx, req)
     local from = req.query.from or date(now() - ctx.settings.days * DAY_MS).date
     local to = req.query.to or date(now() + DAY_MS).date -- This includes today in every time zone.

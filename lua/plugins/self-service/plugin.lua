@@ -18,7 +18,8 @@ local function cancel(tx, req)
         { amount = money.format(refund, order.currency) }) }
 end
 
---- Returns the ID of a guest who has no browser yet. The link in the recipient's mail makes a browser this guest.
+--- Returns a random guest ID for the recipient of passed-on tickets. A browser becomes this guest by opening the link
+--- in the recipient's mail.
 local function new_guest(tx)
     local digits = {}
     for i = 1, 32 do digits[i] = ("%x"):format(tx:random(0, 15)) end

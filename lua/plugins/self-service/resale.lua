@@ -66,11 +66,13 @@ end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket without refunding it, and returns the offer's `amount` and `price`.
+--- Cancels one ticket for resale without refunding it. Returns the amount that a cancellation would have refunded, and
+--- the ticket's price including non-refundable charges.
 local function cancel_and_keep(tx, order, ticket)
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
     local paid, price, amount = order.paid, order.price, 0
-    tx:attempt(function() -- A cancellation that is undone shows the amount, after all charges and discounts.
+    -- A trial cancellation, which is then undone, gives the refund after all charges and discounts.
+    tx:attempt(function()
         amount = paid - tx:finish(order, "cancelled", seats).paid
         deny "undone"
     end)
@@ -133,7 +135,7 @@ local function each_offer(tx, places, buyer, visit)
     end
 end
 
---- The hook `pay`. Once a booking is fully paid, it refunds those who sold its seats.
+--- The hook `pay`. Once a booking of resold seats is fully paid, it refunds the sellers of those seats.
 ---@param tx Tx
 ---@param order Order
 function M.paid(tx, order)

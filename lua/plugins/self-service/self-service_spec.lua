@@ -4,6 +4,7 @@ local test = require "usher.test"
 local POLICY = [[return policy { price = function(_, _, place) return place.event.attributes.price or 2500 end,
     charges = { { text = "Fee", price = 100, per = "ticket", refundable = false } } }]]
 
+--- Returns the options for a test event on this day of January 2026.
 local function event(day, price, title)
     return { currency = "EUR",
         attributes = { title = title or "Hamlet", start = ("2026-01-%d 19:30"):format(day), price = price } }
@@ -19,6 +20,7 @@ local function new_house(settings, seats, areas)
     return house, house:as { guest = "ann" }, order.order
 end
 
+--- Returns an order's status, amount paid, balance and refund owed, as a list.
 local function money(house, id)
     local order = house:grants("order " .. id)
     return { order.status, order.paid, order.balance, order.refund_owed or 0 }
@@ -26,6 +28,7 @@ end
 
 local function first_code(house, order) return house:grants("tickets " .. order).tickets[1].code end
 
+--- Returns the forms on the page of a guest's order, by route.
 local function forms(guest, order)
     local by_route = {}
     for _, form in ipairs(guest:grants("guest-forms 1 --order " .. order)) do by_route[form.route] = form end
@@ -53,6 +56,7 @@ describe("cancelling", function()
 end)
 
 describe("every action", function()
+    --- Asserts that every self-service command for the order is rejected with this error code.
     local function assert_all_rejected(guest, order, code)
         for _, line in ipairs { "cancel-tickets %s all", "cancel-tickets %s 1:A1", "change-date %s 2",
             "pass-tickets %s 1:A1 Bob bob@example.org", "offer-tickets %s 1:A1" } do
@@ -119,6 +123,7 @@ describe("passing a ticket on", function()
 end)
 
 describe("reselling", function()
+    --- Returns a sold-out house, the guest ann and her order. With `areas`, she has standing places.
     local function offered(areas)
         local house, ann, order = new_house(nil, areas and "FLOOR*2", areas)
         ann:refuses(("offer-tickets %s all"):format(order), { code = "DENIED" })

@@ -33,8 +33,9 @@ local function order_obstacle(tx, order, action)
     if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
 end
 
---- Lists the order's places, each with its form `value` and its `obstacle`. One used ticket in an area excludes the
---- whole place, because its tickets cannot be told apart in a request.
+--- Lists the order's places, each with its `value` in a form and an `obstacle`, which is the key of the text that says
+--- why it cannot be changed. One used ticket in an area excludes the whole place, because a request cannot tell its
+--- tickets apart.
 local function list_places(tx, order)
     local used, position, list = tickets.used(tx, order), 0, {}
     for i, place in ipairs(order.seats) do

@@ -162,7 +162,8 @@ local function is_signed(secret, req)
     return false
 end
 
---- Reads only IDs from an event, because its other fields depend on the API version of the webhook endpoint.
+--- Returns the ID of the Checkout session or payment intent that a Stripe webhook is about, or false if its signature
+--- is invalid. It reads no other fields, because they depend on the API version of the webhook endpoint.
 local function webhook(ctx, req)
     if not ctx.secrets.webhook_secret or not is_signed(ctx.secrets.webhook_secret, req) then return false end
     local object = ((req.json or {}).data or {}).object or {}
