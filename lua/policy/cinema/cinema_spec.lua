@@ -48,6 +48,7 @@ describe("the cinema policy", function()
     end)
 
     it("never sells more than eight seats to a customer, or seats to children alone", function()
+        -- Returns whether the order has only child tickets.
         local function children_alone(order)
             local children = 0
             for _, place in ipairs(order.seats) do

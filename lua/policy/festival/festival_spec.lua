@@ -100,6 +100,7 @@ describe("the festival policy", function()
     it("never exceeds the capacity or books camping without a ticket", function()
         local GIVES_BACK = { release = true, cancel = true, pass = true }
         local missing, store = {}, nil -- Each customer's camping places minus tickets, before the last step.
+        -- Returns a customer whose camping places exceed their tickets by more than before this step, or nil.
         local function lacks_tickets(h, step)
             local now = {}
             for _, order in ipairs(h:orders { status = "booked" }) do

@@ -49,6 +49,7 @@ describe("the restaurant policy", function()
     end)
 
     it("never seats two customers at one table or sells part of one", function()
+        -- Returns the name of a table of which the order has only some seats, or nil.
         local function half_table(order)
             local seats = {}
             for _, place in ipairs(order.seats) do
