@@ -35,7 +35,8 @@ end
 
 local function reject(message, hint) error({ message = message, code = "BADARG", hint = hint }, 0) end
 
---- Returns the `start` of a showtime, or rejects its time. A time with its own offset or zone keeps that.
+--- Returns the event attribute `start` for a showtime, or rejects an invalid time. A local time is converted from the
+--- given zone, and a time that has its own offset or zone is returned unchanged.
 local function start_of(showtime)
     local text = showtime.time
     if not first and (text == nil or math.type(text) == "integer") then return text end

@@ -125,7 +125,8 @@ for admission in usher.each("admissions", { event = event, linearizable = true }
     arrived[admission.order] = true
 end
 
---- Returns the ID of the order that `word` names, or nil. An order of another event or a cancelled one is no mistake.
+--- Returns the ID of the order that `word` names, or nil if there is none. Cancelled orders and those of other events
+--- are found too, so that their lines are not reported as mistakes.
 local function find_order(word)
     if not word or word == "" then return nil end
     if is_booked[word] then return word end
