@@ -137,7 +137,8 @@ local function show_status(_, ctx, req)
     return attempt and { body = guest_view(attempt) } or problem("NOTFOUND", "there is no such payment")
 end
 
---- Abandons an attempt, unless it turns out to be paid. Its job keeps polling if the provider cannot close it.
+--- Handles a guest's request to abandon a payment attempt. It ends the attempt unless the provider reports it as paid.
+--- If the provider cannot close the checkout, the polling job keeps watching it.
 local function cancel(provider, ctx, req)
     local attempt = guests_attempt(ctx, req)
     if not attempt then return problem("NOTFOUND", "there is no such payment") end
@@ -156,7 +157,8 @@ local function buyer_returns(provider, ctx, req)
     return { redirect = ("%s/?%s"):format(req.site, url.query { payment = attempt.payment, provider = ctx.name }) }
 end
 
---- Treats a webhook only as a hint to fetch the payment. Status 503 makes the provider send it again.
+--- Handles the provider's webhook. It takes only the payment's reference from the request, and fetches the status from
+--- the provider. After a failure, status 503 makes the provider send the webhook again.
 local function webhook(provider, ctx, req)
     local reference = provider.webhook(ctx, req)
     if reference == false then return { status = 400, body = "The signature is invalid or too old." } end

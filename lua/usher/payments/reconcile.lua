@@ -4,8 +4,8 @@ local sync = require "usher.payments.sync"
 
 local M = {}
 
---- Returns a table that maps the provider's ID of each payment in the ledger to the amount that it `received` and has
---- `returned`. It reads all entries since `from`, because refunds can come after the period.
+--- Returns a table that maps the provider's ID of each payment in the ledger to the amounts `received` and `returned`
+--- (refunded or charged back). It reads all entries since `from`, because refunds can come after the period.
 local function ledger_totals(ctx, from)
     local totals = {}
     for entry in ctx.usher.each("ledger", { from = from, limit = 1000 }) do

@@ -8,15 +8,17 @@ local REFUND_ATTEMPTS = 1000 -- A refund is retried for about a week before its 
 --- minutes have passed since the last request, and the list of refunds shows whether it took effect.
 local ATTEMPTS_PER_KEY = 20
 
---- Returns the provider's ID of a payment. A payment that restores a reversed chargeback has a suffix after it.
+--- Returns the provider's ID of a payment, which is the first word of its reference in the ledger. Further words mark a
+--- payment that restores a reversed chargeback.
 ---@param ledger_reference? string
 ---@return string?
 function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
 
 -- ---- Recording money that went back ----
 
---- Returns the orders that hold a part of a payment, starting with `orders` and following splits. Each has its `order`,
---- the `entry` of the payment, the amount that is `left` to return, and what it has `returned` under each reference.
+--- Returns one record for each order that has a share of a payment, starting with `orders` and following splits. A
+--- record has the `order`, the payment's ledger `entry`, the amount `left` to refund, and the amounts already refunded
+--- (`returned`) by reference.
 local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
     for _, order in ipairs(orders) do -- The list grows while it is read.
@@ -157,7 +159,8 @@ local function owed_of_payment(entries, payment)
     return owed
 end
 
---- Returns how much of the job's refund is owed once the ledger has all money that went back in other ways.
+--- Returns how much of the refund `owed` is still due. It first records `returns`, the payment's refunds and
+--- chargebacks at the provider, in the ledger.
 local function still_owed(provider, ctx, owed, returns)
     if #returns > 0 then
         local attempt, message, code = ctx.usher.payment { owed.reference, provider = ctx.name }
@@ -167,8 +170,9 @@ local function still_owed(provider, ctx, owed, returns)
     return math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
 end
 
---- Returns the refund that this job has started, starting it first if necessary. Returns nil if nothing is owed any
---- more. It starts none while staff are refunding the payment, or after a refund has bounced, and returns that one.
+--- Returns the refund that this job has started at the provider, starting it first if necessary, or nil if nothing is
+--- owed any more. If a refund by staff is pending, or one of Usher's has failed, it returns that refund instead of
+--- starting another.
 local function find_or_start_refund(provider, ctx, job)
     local owed, obstacle = job.data, nil
     local returns = provider.refunds(ctx, owed.reference)

@@ -20,8 +20,8 @@ end
 -- Returns the places that the request would hold: the new ones for a take, or all of them for an extension.
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of {
---- from = ms, to = ms }, with the most recently ended hold first.
+--- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of
+--- periods with `from` and `to` in milliseconds, with the most recently ended hold first.
 local function ended_holds(tx, ask, since)
     local out = {}
     for _, place in ipairs(requested_places(ask)) do

@@ -229,7 +229,7 @@ local function areas_by_category(event)
 end
 
 -- Returns the net number of places that the request adds to each area, as a list of { area =, count = }. A numbered
--- seat counts toward the area that `of` gives for its category.
+-- seat counts toward the area of[category], if there is one.
 local function added_per_area(ask, of)
     local list, known = {}, {}
     local function add(places, sign)

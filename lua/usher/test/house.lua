@@ -351,6 +351,7 @@ local function rules_text(rule_results)
     return #lines > 0 and "\nrules:\n" .. table.concat(lines, "\n") or ""
 end
 
+--- Formats a rejection's code, message, hint, traceback and seat as one line for a failure message.
 local function rejection_text(rejection)
     local out = rejection.code .. " " .. rejection.message
     if rejection.hint then out = out .. "; " .. rejection.hint end
@@ -382,6 +383,7 @@ local function labels_of(seats)
     return out
 end
 
+--- Returns whether two lists of seats have the same labels, in any order.
 local function same_labels(want, got)
     local a, b = labels_of(want), labels_of(got or {})
     table.sort(a)

@@ -30,7 +30,8 @@ local function read_folder(path)
     return files
 end
 
---- Returns the first argument of `install-plugin`.
+--- Converts a plugin's folder, source text or table of files to the JSON bundle that `install-plugin` takes. The name
+--- of a shipped plugin is returned unchanged.
 local function source_of(plugin)
     local files = plugin
     if type(plugin) == "string" then

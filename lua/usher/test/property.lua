@@ -28,7 +28,7 @@ local function check_property(holds, house, step)
     return judge(pcall(holds, house, step))
 end
 
--- Commands after which an order may be one that the rules never evaluated as a party.
+-- After these commands, the rules have not necessarily evaluated the order's remaining seats together.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
 -- Runs one step, records its order under the step's number, and returns the step as `holds` receives it. Returns nil if

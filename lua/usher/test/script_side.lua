@@ -29,7 +29,7 @@ local DAY_MS = 86400000
 local Side = {}
 Side.__index = Side
 
---- Returns the script side of a fixture, and creates it on first use.
+--- Returns the object that runs a fixture's plugins and node scripts outside transactions, and creates it on first use.
 ---@param house House
 ---@return ScriptSide
 function M.of(house)
@@ -68,7 +68,8 @@ local function decoded(text, ...)
     return (json.decode(text))
 end
 
---- Returns the `usher` table of a runtime, with the fixture's fake commands in front of it.
+--- Returns a wrapper of the script global `usher` that calls the fixture's fake command if there is one, and otherwise
+--- the real command.
 local function with_fakes(side, usher)
     local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
     return setmetatable({
@@ -98,7 +99,7 @@ local function host_for(side, address)
     return side.hosts[found]
 end
 
---- Returns a request as the remote host sees it, so with the values of any secrets.
+--- Returns an HTTP request as the fake remote host receives it, with secrets replaced by their values.
 local function received_request(method, address, body, lines)
     local request = { method = method, url = address, path = address:match "^%a+://[^/]*([^?]*)", headers = {},
         query = url.parse_query(address:match "%?(.*)" or ""), body = body and core.reveal(body) or "" }
@@ -114,7 +115,7 @@ local function received_request(method, address, body, lines)
     return request
 end
 
---- Implements host.http.
+--- Implements host.http for tests: records the request and returns the response of the matching fake host.
 function Side:http(method, address, _, body, ...)
     local fake = host_for(self, address)
     if not fake then
@@ -133,7 +134,8 @@ function Side:http(method, address, _, body, ...)
     return response.status or 200, table.concat(head), is_json and json.encode(response.body) or response.body or ""
 end
 
---- Implements host.mail. `fields` is the table that the script passed to `mail`.
+--- Implements host.mail for tests: records the mail unless the fake relay rejects it. `fields` is the table that the
+--- script passed to `mail`.
 function Side:deliver(fields, message, _, _, sender, ...)
     local mail = { from = sender, recipients = { ... }, to = ..., subject = fields.subject, text = fields.text,
         html = fields.html, attachments = fields.attachments or {}, id = fields.id, message = message }
@@ -178,7 +180,7 @@ local function new_registrar(side, owner)
     return host
 end
 
---- Creates an owner whose commands run as `user`.
+--- Creates the script VM and the handler tables for one plugin, or for all node scripts. Its commands run as `user`.
 ---@return ScriptOwner
 function Side:new_owner(user)
     local owner = { jobs = {}, timers = {}, commands = {}, hooks = {}, checks = {} }
