@@ -43,7 +43,7 @@ local function copy_tree()
 end
 
 local function build(mutant)
-    local command = { "/usr/bin/ninja", "-j2", "-C", "build/dev", mutant.spec and "usher" or mutant.test }
+    local command = { "/usr/bin/ninja", "-j2", "-C", "build/dev", mutant.spec and "spec_programs" or mutant.test }
     if mutant.spec then command[#command + 1] = "usher_faults" end
     local status, out, err = process.run(command, { cwd = COPY, seconds = BUILD_SECONDS })
     return status == 0, out .. err

@@ -10,7 +10,8 @@ local LEVEL = {
     public = [[events event seats prices help commands whoami exit history complete complete-argument watch
         get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
-        my-orders explain wait unwait reserve-seat guest-forms set-answers tickets reissue enqueue pay refund ledger
+        my-orders explain wait unwait reserve-seat guest-forms
+        plugin-menu set-answers tickets reissue enqueue pay refund ledger
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
