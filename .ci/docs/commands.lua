@@ -141,6 +141,16 @@ local function examples_of(command)
     return code_block(("usher %s\ncurl localhost:8000/v1/%s --json '%s'"):format(line, command.name, body))
 end
 
+--- Returns the sentence that names a command's response type. Alternatives are listed one by one.
+local function response_text(expression)
+    local forms = {}
+    for form in expression:gsub("%b()", function(group) return (group:gsub("|", "\0")) end):gmatch "[^|]+" do
+        forms[#forms + 1] = markdown.type((form:gsub("\0", "|")), "responses.md")
+    end
+    if #forms == 1 then return ("Response: %s."):format(forms[1]) end
+    return "Depending on the request, the response is one of these:\n\n- " .. table.concat(forms, "\n- ")
+end
+
 local function add_command(out, command)
     local function add(block) out[#out + 1] = block end
     local function field(key) return required(command[key], ("the %s of %s"):format(key, command.name)) end
@@ -153,7 +163,7 @@ local function add_command(out, command)
     local rows = {}
     for i, argument in ipairs(command.args) do rows[i] = argument_row(command, argument) end
     if #rows > 0 then add(markdown.table({ "Argument", "Type", "Required", "Meaning" }, rows)) end
-    if not command.console_only then add(("Response: %s."):format(markdown.type(field "response", "responses.md"))) end
+    if not command.console_only then add(response_text(field "response")) end
     if next(command.errors) then add(markdown.table({ "Error", "Cause" }, error_rows(command))) end
     add(examples_of(command))
 end

@@ -106,7 +106,7 @@ function Ask:status(seat)
     return planned_statuses(self)[seat.seat] or seat.status
 end
 
---- Returns the answers to the questions of each ticket of a place, with the defaults for those not answered.
+--- Returns the buyer's answers for each ticket of a seat or standing area. Unanswered questions have their defaults.
 ---@param place Place One of the request's places.
 ---@return table[] answers One table for a seat, and one for each ticket of a standing place.
 function Ask:ticket_answers(place)

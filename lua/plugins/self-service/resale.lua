@@ -193,7 +193,9 @@ local function is_undecided(offer, event)
     return event:seat(offer.label) ~= nil and event:seat(offer.label).status == "held"
 end
 
---- Runs the command `check-offer`. If the offer stays open, the response says when to check it again.
+--- Ends a resale offer whose time is up, by returning the ticket to the seller or, if that is impossible, by refunding
+--- them. An offer stays open while it runs or another buyer may still pay, and the response then says when to check it
+--- again. This implements the command `check-offer`.
 ---@param tx Tx
 ---@return { open: boolean, wait_ms?: integer }
 function M.check(tx, req)

@@ -308,6 +308,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
     return 0;
 }
 
+/* Submits the open batch of client transactions to Raft as one log entry. */
 int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e)
 {
     return propose_batch(c, entry, false, e);

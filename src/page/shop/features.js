@@ -17,7 +17,8 @@ export async function loadFeatures() {
 export const paymentMethods = () => features.flatMap(({ plugin, payment }) => payment ? [{ plugin, ...payment }] : []);
 
 /** Returns the modules that fill a slot, in the order of the plugins' names. @param {string} name */
-export const slotModules = (name) => features.flatMap(({ plugin, slots }) => slots?.[name] ? [{ plugin, file: slots[name] }] : []);
+export const slotModules = (name) =>
+    features.flatMap(({ plugin, slots }) => slots?.[name] ? [{ plugin, file: slots[name] }] : []);
 
 /** Returns whether buyers get their tickets by email. */
 export const sendsMail = () => features.some((one) => one.sends_mail);

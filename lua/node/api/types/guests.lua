@@ -51,7 +51,8 @@ object("ShopFeature", "What one plugin offers in the shop. Its routes are below 
     { "sends_mail?", "boolean", "Whether the plugin mails the tickets to the buyer." },
     { "resend_route?", "string", "The route that mails a buyer's tickets again." },
     { "waiting_route?", "string", "The route that stores the address of a guest on a waiting list." },
-    { "slots?", "table<string, string>", "For each slot of the shop that the plugin fills, the module below `/x/PLUGIN/page/`." },
+    { "slots?", "table<string, string>",
+        "For each slot of the shop that the plugin fills, the module below `/x/PLUGIN/page/`." },
 })
 
 alias("ShopFeatures", "ShopFeature[]", "What the enabled plugins offer in the shop.")

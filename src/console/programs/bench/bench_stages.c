@@ -20,7 +20,7 @@
 #define FIELDS_MAX 32
 
 /* One line of `INFO stages`. `ns` is the time in ns. `cpu_ns_or_count` is the CPU time of a stage,
- * or the count of a wait. */
+ * or, for a line that measures waiting, the number of times that requests waited. */
 struct measured_field {
     char name[24];
     double ns, cpu_ns_or_count;

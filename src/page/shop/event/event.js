@@ -341,7 +341,8 @@ export async function showEvent(main, settings, id) {
     const holds = orders.filter((order) => isHeld(order) && order.seats.some((place) => place.event === id));
     const beingPaid = await Promise.all(holds.map(isBeingPaid)); // The seats of these orders cannot change.
     const page = new EventPage(id, event, layout, seats.taken,
-        [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })), ...slot("event", { event })]);
+        [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })),
+            ...slot("event", { event })]);
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() });
     fill(main, page.element);

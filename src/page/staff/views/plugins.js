@@ -42,7 +42,8 @@ function settingsForm(plugin, result) {
     const save = h("button", { class: "primary" }, "Save settings");
     async function submit() {
         const changed = fields.filter(({ control, saved }) => control.value !== saved);
-        const set = changed.filter(({ control }) => control.value !== "").map(({ control }) => `${control.name}=${control.value}`);
+        const set = changed.filter(({ control }) => control.value !== "")
+            .map(({ control }) => `${control.name}=${control.value}`);
         const unset = changed.filter(({ control }) => control.value === "").map(({ control }) => control.name);
         await runCommand("usher:change-plugin", { name: plugin.name, verb: "set", set, unset, expect: plugin.revision });
         for (const field of changed) field.saved = field.control.value;
