@@ -344,7 +344,7 @@ end
 
 --- Evaluates a request. In a dry run, `trace` is a list that receives the result of every rule.
 ---@param tx Tx
----@param ask table The ask that C built. It has `event`, or `events` if there are several.
+---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
 function M.judge(tx, ask, trace)
@@ -541,7 +541,7 @@ end
 --- Returns whether tx:best may offer the seat, and otherwise the name of the rule that rejects it. Only the rules'
 --- `seat` functions are called.
 ---@param tx Tx
----@param ask table The ask that C built, which has no seats.
+---@param ask table The request to evaluate, as the engine built it. It has no seats.
 ---@param seat Seat
 ---@return boolean, string?
 function M.filter(tx, ask, seat)

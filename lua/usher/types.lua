@@ -149,7 +149,8 @@ function Seat:next(step, across) end
 ---@field count integer The number of places. It is 1 for a seat.
 ---@field price integer In an order, the total price of all `count` places.
 ---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
----@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use `order.ticket_answers`.
+---@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use
+--- `order.ticket_answers`.
 
 --- A ticket for one person.
 ---@class Ticket
@@ -220,7 +221,8 @@ function Seat:next(step, across) end
 ---@class User
 ---@field name string The user's name.
 ---@field access "public"|"client"|"operator"|"admin" The user's access level.
----@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that role.
+---@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that
+--- role.
 ---@field guest? true Present if the request comes from a guest of the shop.
 
 --- Any value that identifies a seat or some standing places: an object, a label such as `"A1"`, or a table such as
@@ -373,8 +375,8 @@ function Tx:code_applied(code) end
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
 
---- Calls a function for optional work. If the function raises an error, or would need more than three quarters of
---- the command's budget, its effects are undone and the command continues.
+--- Calls a function whose failure must not fail the command. If the function raises an error, or would need more than
+--- three quarters of the command's budget, its effects are undone and the command continues.
 ---@param f function The function to call.
 ---@param ... any Its arguments.
 ---@return boolean done Whether the function completed.
@@ -501,9 +503,10 @@ function Tx:set_contact(order, contact) end
 --- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. `give`
 --- and `forget` erase all answers. It fails with `CONFLICT` while a node runs a version before 0.3.0.
 ---@param order Order The order.
----@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases them.
----@param ticket_answers? (table|false)[] The answers for each ticket, as in `order.ticket_answers`, with the same limit.
---- Nil keeps them, and `{}` erases them.
+---@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases
+--- them.
+---@param ticket_answers? (table|false)[] The answers for each ticket, as in `order.ticket_answers`, with the same
+--- limit. Nil keeps them, and `{}` erases them.
 ---@return Order order The order after the change.
 function Tx:set_answers(order, answers, ticket_answers) end
 

@@ -105,7 +105,7 @@ end
 
 -- ---- Names ----
 
---- Returns the row names at the end of tokens 1 to `last`, and the first token that belongs to them.
+--- Reads row names backward from the token at index `last`. Returns the names and the index of their first token.
 local function row_names(tokens, last, line, notes)
     local first, listed = last, false
     local function names_of(token)

@@ -35,7 +35,7 @@ struct chart_builder {
     uint32_t sections_count, categories_count, tables_count, rows_count, seats, areas_count;
     struct buf rows;       /* Array of struct builder_row. */
     struct buf attrs;      /* One u16 per seat. */
-    struct buf seat_table; /* One u32 per seat. */
+    struct buf seat_table; /* One u32 per seat, which identifies its table. */
     struct buf xs, ys;     /* One f32 per seat. */
     struct buf areas;      /* Array of struct chart_area. The names are in `area_names`. */
     struct name_set labels, aliases, area_names;
