@@ -305,7 +305,7 @@ local function enforce(tx, order, uses, new, given)
     policy.deny(denial)
 end
 
--- Lists every spelling of the code in the request under `codes_applied`, and remembers that the request has used it.
+-- Adds the code, as the buyer typed it, to the response's `codes_applied`, and remembers that the request has used it.
 local function report_applied(tx, name)
     for typed in pairs(tx:codes()) do
         if code_data.normalize(typed) == name then tx:code_applied(typed) end

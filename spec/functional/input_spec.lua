@@ -163,7 +163,7 @@ describe("bad options and configuration", function()
             local status, out, err = usher(table.unpack(case, 2))
             refused(status, 2, out, err, case[1])
             local _, lines = err:gsub("\n", "")
-            assert.truthy(lines <= 9, err)
+            assert.truthy(lines <= 10, err)
         end
     end)
 

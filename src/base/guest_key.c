@@ -33,7 +33,9 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
         return false;
     }
     for (size_t i = 0; i < GUEST_CUSTOMER_BYTES - PREFIX_BYTES; i++) {
-        const char *digit = memchr(hex_digits, customer.data[PREFIX_BYTES + i], 16);
+        const char *digit = customer.data[PREFIX_BYTES + i] != 0
+                                ? strchr(hex_digits, customer.data[PREFIX_BYTES + i])
+                                : NULL;
         if (digit == NULL) {
             return false;
         }

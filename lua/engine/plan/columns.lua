@@ -17,7 +17,7 @@ M.HEADER_LINES = 50 -- The header must be among this many first lines that have 
 ---@field guessed table<integer, string> the roles of columns whose names are ambiguous
 ---@field ignored table<integer, true> the columns that the user asked to ignore
 ---@field plural? boolean true if the seat column may hold a count, like "seats"
----@field plural_rows? boolean true if the row column may hold a count, like "rows"
+---@field plural_rows? boolean Whether the header is a plural such as "rows", so that its cells may be counts.
 ---@field cells? integer[] in a grid, the columns that hold one seat each
 ---@field ruler? table<integer, string> in a grid, the seat number above each column
 

@@ -51,6 +51,7 @@ void apply_wait_reset(struct cluster *c)
     }
 }
 
+/* Sets up the state and the timer with which a follower delays applying committed entries. */
 int apply_wait_open(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

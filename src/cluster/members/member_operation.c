@@ -241,8 +241,8 @@ static void step_undo(struct cluster *c, struct member_op *op)
  * address. */
 static void step_replace(struct cluster *c, struct member_op *op)
 {
-    bool first = strcmp(op->address, op->old) == 0 && member_by_id(c, op->old_id) != NULL;
-    if (first) {
+    bool remove_first = strcmp(op->address, op->old) == 0 && member_by_id(c, op->old_id) != NULL;
+    if (remove_first) {
         (void)step_remove(c, op);
     } else if (step_add(c, op) && step_remove(c, op)) {
         end_successfully(c, op);

@@ -244,7 +244,7 @@ static void run_edited(struct terminal *t, struct span text)
         buf_clear(&t->pasted);
         t->pasted_at = 0;
         buf_put(&t->pasted, text.data, text.len);
-        buf_put_str(&t->pasted, text.data[text.len - 1] == '\n' ? "" : "\n");
+        buf_put_str(&t->pasted, text.len > 0 && text.data[text.len - 1] == '\n' ? "" : "\n");
     }
     buf_free(&chunk);
 }
