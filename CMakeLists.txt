@@ -305,16 +305,17 @@ include(contrib/package/package.cmake)
 enable_testing()
 # Only ./dev proof runs these tests. They are the longest, and ./dev test must stay under 12 minutes.
 set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
-    spec/functional/command_reference spec/functional/cut_off spec/functional/disk
-    spec/functional/embed_build spec/functional/follow spec/functional/guide spec/functional/hooks
-    spec/functional/http_openapi spec/functional/http_proxy spec/functional/http_rolling
-    spec/functional/jobs_failover spec/functional/new_cluster_indices
+    spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
+    spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
+    spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
+    spec/functional/http_rolling spec/functional/jobs_failover spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/payment_proof spec/functional/payment_providers
     spec/functional/payment_sdks spec/functional/plugin_faults spec/functional/quorum
-    spec/functional/shop_guest spec/functional/stream spec/functional/webhooks_failover
-    spec/functional/webhooks_manual spec/page/embed spec/page/guests spec/page/large
-    spec/page/paid_ticket spec/page/paying spec/page/plugin_page spec/page/plugin_parts
-    spec/page/proxy spec/page/staff_views spec/page/views)
+    spec/functional/shop_guest spec/functional/stream spec/functional/surfaces
+    spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/buyer
+    spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
+    spec/page/paying spec/page/plugin_page spec/page/plugin_parts spec/page/proxy
+    spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)
   add_library(test_cases OBJECT tests/lib/case_filter.c)
