@@ -8,7 +8,7 @@ local FAULTY = [[
 local hoard = {}
 local function spin() while true do end end
 local function sort() table.sort({ 1, 2 }, spin) end
-local function grow() while true do hoard[#hoard + 1] = ("x"):rep(1 << 20) .. #hoard end end
+local function grow() while true do hoard[#hoard + 1] = ("x"):rep(8192) .. #hoard end end
 local function route(path, run) return { "GET", path, access = "public", rate = 100000, timeout = "5m", run = run } end
 return plugin { name = "faulty", needs = { http = true },
     jobs = { spin = spin, sort = sort },

@@ -62,6 +62,7 @@ object("LatestPayment", "An order's open payment attempt, or else its newest. It
     { "payment?", "string", "The attempt's ID." },
     { "provider?", "string", "The provider's name." },
     { "status?", "string", "The attempt's status." },
+    declare.INDEX,
 })
 
 return true
