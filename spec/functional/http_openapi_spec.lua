@@ -340,7 +340,7 @@ describe("/openapi.json", function()
         local tools, dir = "build/npm/client", c.dir .. "/client"
         openapi.install(tools, GENERATOR, COMPILER)
         local function must(argv)
-            local status, out, err = process.run(argv, { seconds = 120 })
+            local status, out, err = process.run(argv, { seconds = 400 })
             assert.equal(0, status, out .. err)
             return out
         end

@@ -46,9 +46,9 @@ async function main() {
   const records = readFileSync(recordsFile, "utf8").split("\n").filter(Boolean).map((line) => JSON.parse(line));
   for (const { operation, status, body } of records) {
     if (body.dry_run) {
-      validate(operation, document.components.schemas.DryRun, { dry_run: body.dry_run, rules: body.rules });
-      delete body.dry_run;
-      delete body.rules;
+      const { dry_run, rules, costs, printed } = body;
+      validate(operation, document.components.schemas.DryRun, { dry_run, rules, costs, printed });
+      for (const name of ["dry_run", "rules", "costs", "printed"]) delete body[name];
     }
     validate(operation, schemaOf(document, operation, status), body);
   }
