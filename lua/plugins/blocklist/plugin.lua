@@ -13,7 +13,7 @@ end
 return plugin {
     name = "blocklist", version = "1.0", summary = "Rejects the requests of listed customers",
     settings = {
-        message = { "string", default = "please contact the box office", help = "what a listed customer is told" },
+        message = { "string", default = "please contact the box office", help = "the error for a listed customer" },
     },
     rules = { rule { name = "listed", on = { "take", "confirm", "wait", "give" }, check = check } },
     commands = {
