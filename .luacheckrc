@@ -33,4 +33,4 @@ files["contrib/**/config.lua"] = { read_globals = { "env" } }
 files["lua/templates/**/*_spec.lua"] = { std = "+busted" }
 files["lua/plugins/**/*_spec.lua"] = { std = "+busted" }
 files["lua/policy/**/*_spec.lua"] = { std = "+busted", read_globals = vm }
-files["lua/usher/types.lua"] = { ignore = { "121", "21.", "24.", "631" } } -- This file has only annotations.
+files["lua/usher/types"] = { ignore = { "11.", "121", "21.", "24." } } -- These files have only annotations.

@@ -62,9 +62,9 @@ local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones
     { "tickets", "Used tickets" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.
-local OBJECT_FILES = { "lua/usher/types.lua", "lua/engine/rule_runner.lua", "lua/engine/policy.lua",
-    "lua/engine/dates.lua", "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua",
-    "lua/engine/plugin_page.lua" }
+local OBJECT_FILES = { "lua/engine/rule_runner.lua", "lua/engine/policy.lua", "lua/engine/dates.lua",
+    "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua",
+    "lua/engine/plugin_page.lua", table.unpack(annotations.POLICY_TYPES) }
 local OBJECT_SECTIONS = {
     { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json" },
     { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage" },

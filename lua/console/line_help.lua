@@ -250,11 +250,16 @@ function M.redirection(line)
     return file.text, line:sub(1, arrow.from - 1)
 end
 
+local ANNOTATED = { "node/script_types", "usher/types/events", "usher/types/orders", "usher/types/tx",
+    "usher/types/tx_options", "usher/types/definitions", "usher/types/policy_globals" }
+
 --- Returns the help for a line such as `help show` or `help tx:take`, or nil.
 function M.lua_help(line)
     local topic = M.topic(line)
-    return topic and (lua_help.find(topic, M.native.source "node/script_types")
-        or lua_help.find(topic, M.native.source "usher/types"))
+    for _, file in ipairs(topic and ANNOTATED or {}) do
+        local help = lua_help.find(topic, M.native.source(file))
+        if help then return help end
+    end
 end
 
 --- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.

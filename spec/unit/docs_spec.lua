@@ -6,13 +6,19 @@ local script_docs = dofile ".ci/docs/script_api.lua"
 
 local read = require("spec.support.files").read
 
+local function policy_types()
+    local texts = {}
+    for i, path in ipairs(annotations.POLICY_TYPES) do texts[i] = read(path) end
+    return table.concat(texts, "\n")
+end
+
 describe("the Lua API reference", function()
     it("is up to date", function()
         assert.equal(docs.text(), read(docs.page), "run ./dev docs")
     end)
 
     it("documents exactly the methods of tx and of events that C provides", function()
-        local types = read "lua/usher/types.lua"
+        local types = policy_types()
         local function annotated(class)
             local out = {}
             for name in types:gmatch("\nfunction " .. class .. ":([%w_]+)") do out[name] = true end
@@ -33,7 +39,7 @@ describe("the Lua API reference", function()
     end)
 
     it("documents the globals of a bundle, and every key of a policy, a rule and a command", function()
-        local types, source = read "lua/usher/types.lua", read "lua/engine/policy.lua"
+        local types, source = policy_types(), read "lua/engine/policy.lua"
         for _, name in ipairs { "policy", "rule", "deny", "command" } do
             assert.truthy(types:find("\nfunction " .. name .. "(", 1, true), name)
         end

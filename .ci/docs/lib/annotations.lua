@@ -3,6 +3,12 @@ local markdown = require "lib.markdown"
 
 local M = {}
 
+--- The files that annotate the objects and globals of policies.
+M.POLICY_TYPES = {}
+for name in ("events orders tx tx_options definitions policy_globals"):gmatch "%S+" do
+    table.insert(M.POLICY_TYPES, "lua/usher/types/" .. name .. ".lua")
+end
+
 ---@class AnnotationRow A field, parameter or return value.
 ---@field name string
 ---@field type string

@@ -1,0 +1,156 @@
+---@meta
+--- LuaCATS annotations for the tables that define policies, plugins, rules and commands.
+--- Editors read them, and docs/reference/lua-api.md is generated from them.
+
+--- The argument of `policy`. A ruleset accepts the same fields except `name`, `commands` and `rulesets`.
+---@class PolicySpec
+---@field name? string The policy's name.
+---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.
+---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
+---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. The default is `"15m"`. A value
+--- above `hold_max` is reduced to `hold_max`.
+---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. It must be set
+--- for all of the order's events.
+---@field rules? (Rule|function)[] The rules, in the order in which they run. A plain function is a rule's `check`.
+---@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one place. By default, places cost 0.
+---@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] Up to 8 fees, discounts and taxes for each
+--- order, or a function that returns them.
+---@field questions? Question[] Up to 32 questions that buyers answer for each order or each ticket.
+---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
+---@field hooks? Hooks Functions that run when orders change.
+---@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. With this key, even if its table
+--- is empty, the codes that `set-code` has stored are accepted too. A ruleset cannot have its own.
+---@field best? { score?: Score, orphans?: boolean } How the `best` command and the waiting list choose seats. The
+--- fields are those of `BestOptions`.
+---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
+--- every field that it omits.
+---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
+---@field settings? any Custom settings for the policy's own commands to read.
+
+--- The argument of `plugin`, which `plugin.lua` returns. See [Write a plugin](../guides/write-plugin.md).
+---@class PluginSpec
+---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
+---@field version? string The version to show to operators. Usher does not interpret it.
+---@field summary? string What the plugin does, in one line.
+---@field settings? table<string, PluginSetting> The settings that operators can change with `plugin set`.
+---@field secrets? string[] The names of the secrets that each node's profile must provide.
+---@field needs? PluginNeeds The permissions that the plugin asks for.
+---@field hooks? Hooks Functions that run when orders change, after those of the policy.
+---@field rules? (Rule|function)[] Rules for all events, which run after those of the policy.
+---@field commands? table[] Commands made with `command`. They are transactions unless they have `kind = "node"`.
+---@field jobs? table<string, function> The handlers of the plugin's jobs, by name.
+---@field timers? table Functions that the leader runs periodically.
+---@field routes? table[] The HTTP routes below `/x/NAME/`.
+---@field questions? table[] Questions for buyers, which follow those of the policy.
+---@field price? fun(tx: Tx, ask: Ask, place: Place, price: integer): integer Adjusts the price of one ticket, after the
+--- policy has computed it.
+---@field page? PluginPage Additions to the shop and the box office.
+---@field shop? table What the plugin offers to buyers, such as a payment method. See [The shop](../guides/shop.md).
+
+--- The permissions that a plugin asks for. `plugin install` shows them to the operator.
+---@class PluginNeeds
+---@field tx? string[] The changing methods of `tx` that its hooks and transaction commands use, such as `"finish"`.
+---@field commands? string[] The commands that its jobs, timers, routes and node commands call.
+---@field http? boolean Whether it sends HTTP requests.
+---@field mail? boolean Whether it sends mail.
+
+--- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
+--- and `gone` lists the places that it lost. If the function fails, the command is rejected.
+---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
+
+--- The hooks of a policy or a ruleset. A ruleset cannot have `tick` or `forget`.
+---@class Hooks
+---@field take? OrderHook Runs when an order is created.
+---@field confirm? OrderHook Runs when a hold becomes a booking.
+---@field booked? fun(tx: Tx, order: Order) Runs after `take` or `confirm` if the order is now booked.
+---@field reseat? OrderHook Runs when an order moves to other places.
+---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
+--- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
+---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the order if it still has places.
+---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
+---@field split? OrderHook Runs when an order is split. `other` is the new order.
+---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
+---@field pay? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a payment is recorded.
+---@field refund? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a refund is recorded as owed or as made.
+---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
+---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
+--- own data, and returns true if there was any.
+
+--- A fee, discount or tax that appears as a line of each order. It has either `price` or `percent`.
+---@class Charge
+---@field text string The name on the bill, up to 60 bytes. It must be unique among the charges.
+---@field price? integer A fixed amount. A negative amount is a discount.
+---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
+---@field per? "ticket"|"order" Whether `price` is charged per ticket or per order. The default is `"order"`.
+---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
+---@field same_base? boolean Whether `percent` applies to the same amount as the preceding percentage, so that two
+--- added taxes do not compound.
+---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
+
+--- The argument of `rule`. It needs `seat`, `check` or both.
+---@class RuleSpec
+---@field name? string The name that rejections and dry runs report.
+---@field code? string The error code of a rejection. The default is `"DENIED"`.
+---@field message? string The message of a rejection. The word `SEAT` is replaced by the seat's label.
+---@field hint? string Advice that is added to a rejection.
+---@field exempt? string[] Roles that the rule does not apply to.
+---@field on? string[] The verbs that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`, `split` and
+--- `give`. The default is `take` and `reseat`.
+---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
+--- allowed. `tx:best` and the waiting list also use it to skip seats. It is never called for areas.
+---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. It returns true to allow it. To
+--- reject it, it calls `deny` or returns nil and a rejection.
+
+--- An argument or option of a command, such as `{ "seats", "seat", many = true }`.
+---@class ArgumentSpec
+---@field [1] string The name.
+---@field [2] string|string[] The type: `string`, `int`, `bool`, `json`, `duration`, `time`, `money`, `event`, `seat`,
+--- `order`, `chart`, `customer`, `category`, `node`, `file` or `one_of`. A list of strings means one of those strings.
+---@field many? boolean Whether it has several values. The last argument then takes all remaining values, and an option
+--- may be repeated.
+---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON.
+---@field pairs? boolean Whether seats come in pairs, FROM TO FROM TO. One pair's TO may then be another pair's FROM.
+---@field optional? boolean Whether the argument may be omitted.
+---@field default? string|number|boolean The value to use if the argument is omitted.
+---@field choices? string[] The allowed values of a `one_of` argument.
+---@field meta? string The placeholder in the usage line, such as `SEAT`.
+---@field help? string The description that help and prompts show.
+---@field complete? fun(ctx: Tx|table, prefix: string): string[] Returns the candidates for tab completion. It receives
+--- `tx` in a policy, and the command context in a node script.
+
+--- The argument of `command`.
+---@class CommandSpec
+---@field name string The command's name. Scripts call it with underscores in place of hyphens.
+---@field aliases? string[] Other names for the command.
+---@field kind? "transaction"|"node" Whether the command runs in a transaction or in a node script. A policy can define
+--- only transaction commands.
+---@field group? string The heading under which `help` lists the command. The default is `"other"`.
+---@field access? "public"|"client"|"operator"|"admin" The access level that it requires. The default is `"client"`.
+---@field read? "local"|"linearizable" Marks the command as read-only and selects its consistency.
+---@field summary? string A one-line description for `help`.
+---@field example? string An example command line for `help`.
+---@field description? string The full description, for `help` and OpenAPI. An empty line separates paragraphs.
+---@field response? string The type of the response, for OpenAPI, such as `"Order"` or `"Seat[]"`. The default is the
+--- type of the built-in command that this one replaces.
+---@field errors? table<string, string> For each error code, when the command returns it.
+---@field since? string The version of Usher that introduced a built-in command. Omit it in your own commands.
+---@field console_only? boolean Whether the command needs a terminal. OpenAPI omits such commands.
+---@field guest? GuestDeclaration|false Lets guests of the shop call a transaction command.
+---@field args? ArgumentSpec[] The positional arguments.
+---@field options? ArgumentSpec[]|table<string, table> The `--name` options, as an ordered list or a table by name.
+---@field run fun(tx: Tx, req: Request): any Runs the command and returns its response. To reject the request, it calls
+--- `deny` or returns `nil, message, code`.
+---@field again? fun(tx: Tx, req: Request): any Builds the response to a repeated request ID whose first request
+--- created no order.
+
+--- A command's arguments and options, by name. The values are already resolved: for example, an `event` argument is
+--- an `Event`, and a `seat` argument is a `Place`.
+---@class Request
+
+--- The global `json`, which policies and scripts both have. Integers stay integers, null is nil, empty lists stay
+--- lists, and keys are encoded in sorted order.
+---@class Json
+---@field encode fun(value: any): string Encodes a value as JSON.
+---@field decode fun(text: string): any, string?, string? Decodes JSON text. If the text is invalid, it returns nil, a
+--- message and `"BADARG"`.
+---@field list fun(t: table): table Marks a table as a list, so that it is encoded as `[]` when it is empty.

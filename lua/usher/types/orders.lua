@@ -1,0 +1,93 @@
+---@meta
+--- LuaCATS annotations for orders, tickets and the ledger.
+--- Editors read them, and docs/reference/lua-api.md is generated from them.
+
+--- One item of a request or an order: either a numbered seat, or some places in a standing area.
+---@class Place
+---@field seat Seat|nil The seat, if the item is a numbered seat.
+---@field area Area|nil The area, if the item consists of standing places.
+---@field event Event The event of the seat or area.
+---@field label string The seat's label or the area's name.
+---@field category string The category of the seat or area.
+---@field type string|nil The ticket type, such as `child` in `A1=child`.
+---@field count integer The number of places. It is 1 for a seat.
+---@field price integer In an order, the total price of all `count` places.
+---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
+---@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use
+--- `order.ticket_answers`.
+
+--- A ticket for one person.
+---@class Ticket
+---@field code string The code that admits the holder.
+---@field event string The event's ID.
+---@field seat string The seat's label or the area's name.
+---@field standing boolean|nil True for a place in an area.
+---@field category string|nil The category of the seat or area.
+---@field type string|nil The ticket type.
+
+--- One line of an order's bill. Tickets come first, then charges. The totals of all lines add up to the order's price.
+---@class OrderLine
+---@field event string|nil The event's ID. It is nil for a charge that covers several events.
+---@field category string|nil The category of the tickets. It is nil for a charge.
+---@field text string|nil The name of a charge. The line `"adjustment"` is the price change made by `tx:amend`.
+---@field type string|nil The ticket type.
+---@field count integer The number of units.
+---@field price integer The price of one unit.
+---@field total integer The amount that the line adds to the order's price.
+---@field included integer|nil An amount that is already part of the price, such as a tax. The line's `total` is 0.
+---@field refundable boolean|nil False if the amount is not refunded when the booking is cancelled.
+
+--- A customer's hold or booking. An order is live while it is held or booked, and has ended in any other status.
+---@class Order
+---@field id string The order's ID.
+---@field customer string The customer's ID.
+---@field status "held"|"booked"|"released"|"cancelled"|"expired" The order's current status.
+---@field expires_at integer|nil The time when the hold expires. It is nil unless the order is held.
+---@field first_held_at integer The time when the seats were first held.
+---@field changed_at integer The time of the last change.
+---@field tickets Ticket[] One ticket for each seat and standing place. It is empty unless the order is booked and the
+--- cluster has feature level 3. The codes are secrets, so never pass them to `tx:emit` or return them to other users.
+---@field booked_at integer|nil The time when the order was booked.
+---@field refunds Refund[] The amount that each cancellation of a booking returns to the customer.
+---@field paid integer The payments, less all refunds that are owed or made.
+---@field balance integer The amount that the customer still has to pay. In a hook, a negative balance is the amount
+--- that will be refunded after the hook.
+---@field refunded integer The refunds that have been made.
+---@field refund_owed integer The refunds that are owed and have not been made.
+---@field seats Place[] The order's seats and standing places.
+---@field lines OrderLine[] The lines of the order's bill.
+---@field price integer The total price.
+---@field currency string|nil The currency of the order's event, if it has one.
+---@field metadata string|nil The client's metadata, as JSON text.
+---@field contact Contact|nil The buyer's contact details.
+---@field answers table|nil The buyer's answers to questions about the whole order.
+---@field ticket_answers (table|false)[]|nil The answers for each ticket, in the order of `seats`, or false for a ticket
+--- without any. Three standing places are three tickets.
+---@field policy integer The version of the policy that last evaluated the order.
+---@field index integer The log index of the order's last change.
+---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
+
+--- A buyer's contact details. Each text has at most 254 bytes.
+---@class Contact
+---@field name? string The buyer's name.
+---@field email? string The email address.
+---@field phone? string The phone number.
+---@field language? string A language tag, such as `en` or `pt-BR`.
+
+--- A refund for all or part of a booking.
+---@class Refund
+---@field at integer The time of the refund.
+---@field price integer The refunded amount.
+---@field kept? integer The amount of non-refundable charges that the venue kept.
+---@field seats? table[] The places that were cancelled.
+
+--- An entry of the ledger. It has all fields of the [response](responses.md#ledgerentry) with this name.
+---@class LedgerEntry
+---@field entry integer The entry's number.
+---@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in" What the entry records.
+---@field amount integer The amount paid, refunded or transferred.
+---@field method? string The payment method.
+---@field reference? string The provider's ID of the payment or refund.
+---@field payment? integer For a refund or transfer, the entry of the payment that it returns or moves.
+---@field payment_reference? string The reference of that payment.
+---@field already? boolean True if `tx:pay` or `tx:refund` found this earlier entry with the same reference.

@@ -1,0 +1,474 @@
+---@meta
+--- LuaCATS annotations for the transaction `tx` and its methods.
+--- Editors read them, and docs/reference/lua-api.md is generated from them.
+
+--- The authenticated user who sent a request. This is an account from the configuration, not a customer.
+---@class User
+---@field name string The user's name.
+---@field access "public"|"client"|"operator"|"admin" The user's access level.
+---@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that
+--- role.
+---@field guest? true Present if the request comes from a guest of the shop.
+
+--- Any value that identifies a seat or some standing places: an object, a label such as `"A1"`, or a table such as
+--- `{ seat = seat, type = "child" }` or `{ area = area, count = 3 }`.
+---@alias SeatLike Seat|Place|Area|string|{ seat?: any, area?: any, event?: Event, type?: string, count?: integer }
+
+--- A ranking of blocks of seats for `tx:best`. It is either a value from `usher.scores`, or a function that receives
+--- the seats of a block and returns a number. The block with the highest number wins.
+---@alias Score { by: string, x?: number, y?: number }|fun(seats: Seat[]): number
+
+--- The current transaction. Commands, rules, price functions and hooks read and change the state through it. Rules
+--- and price functions may only read.
+---@class Tx
+---@field plugin? { name: string, settings: table } In a plugin, its name and its settings. A plugin's `tx` has its own
+--- key-value data, and only the changing methods that the plugin [declares](../guides/write-plugin.md#permissions).
+---@field now integer The time of the log entry. This is a policy's only clock.
+---@field index integer The log index that the entry will have.
+---@field user User The user who sent the request.
+---@field feature_level integer The cluster's feature level. It is below 3 while a node runs a version before 0.3.0.
+---@field dry_run boolean Whether the request has `--dry-run`, so that its effects will be undone.
+---@field policy { version: integer, name: string, rules: string[] } The active policy and the names of its rules.
+local Tx = {}
+
+--- Looks up an event.
+---@param id string The event's ID.
+---@return Event|nil event The event, or nil if it does not exist.
+function Tx:event(id) end
+
+--- Looks up an order.
+---@param id string The order's ID.
+---@return Order|nil order The order, or nil if it does not exist.
+function Tx:order(id) end
+
+--- Lists up to 1,000 orders, oldest first.
+---@param filter OrderFilter Selects the orders.
+---@return Order[] orders The matching orders.
+---@return true|nil more True if more orders match than were returned.
+function Tx:orders(filter) end
+
+--- Iterates over all matching orders, however many there are:
+--- `for order in tx:each_order { event = event, status = "live" } do`.
+---@param filter OrderFilter Selects the orders. Omit `limit`.
+---@return fun(): Order|nil iterator Returns the next order.
+function Tx:each_order(filter) end
+
+--- Lists events, oldest first.
+---@param after? Event|string Start after this event.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return Event[] events The events.
+function Tx:events(after, limit) end
+
+--- Lists the IDs of seating charts in sorted order.
+---@param after? string Start after this ID.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return string[] ids The chart IDs.
+function Tx:charts(after, limit) end
+
+--- Counts the places that a customer has at an event, over all live orders.
+---@param event Event The event.
+---@param customer string The customer's ID.
+---@param category? string Count only places of this category.
+---@return integer held The number of held places.
+---@return integer booked The number of booked places.
+function Tx:count(event, customer, category) end
+
+--- Counts the tickets of one type at an event, over all customers. The store maintains this count, so the cost does
+--- not depend on the number of orders.
+---@param event Event The event.
+---@param type string The ticket type.
+---@return integer held The number of held tickets.
+---@return integer booked The number of booked tickets.
+function Tx:tickets(event, type) end
+
+--- Returns the settings that apply to an event.
+---@param event? Event The event. Without it, the policy's own settings are returned.
+---@return Settings settings The settings of the event's ruleset, or the policy's own if the event has no ruleset.
+function Tx:settings(event) end
+
+--- Lists the policy's rulesets.
+---@return table<string, true> names The names of the rulesets.
+function Tx:rulesets() end
+
+--- Returns a random number. The arguments work as in `math.random`.
+---@param m? integer The lower bound, or the upper bound if `n` is omitted.
+---@param n? integer The upper bound, inclusive.
+---@return number value An integer within the bounds, or a float from 0 up to 1 if there are no arguments.
+function Tx:random(m, n) end
+
+--- Generates a random secret. Return the secret to the client once, and store only its hash.
+---@return string secret The secret.
+---@return string sha256 The secret's SHA-256 hash, as 64 hexadecimal digits.
+function Tx:new_secret() end
+
+--- Reads a value from the policy's key-value store.
+---@param key string The key, at most 512 bytes long.
+---@return any value The value, or nil if the key does not exist.
+function Tx:get(key) end
+
+--- Writes a value to the policy's key-value store.
+---@param key string The key, at most 512 bytes long.
+---@param value any Any value that can be encoded as JSON. Nil deletes the key.
+function Tx:set(key, value) end
+
+--- Lists keys of the policy's key-value store in sorted order.
+---@param prefix string List only keys that start with this text.
+---@param after? string Start after this key.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return string[] keys The keys.
+function Tx:keys(prefix, after, limit) end
+
+--- Returns the key at a position in the sorted list of keys with a prefix, without reading the keys before it.
+---@param prefix string Count only keys that start with this text. It must not be empty.
+---@param position integer The position, starting at 1.
+---@return string? key The key, or nil if there are fewer keys.
+function Tx:key_at(prefix, position) end
+
+--- Sends a notification to the `commit` handlers of node scripts. They receive it after the log entry has committed.
+---@param name string The name of the notification.
+---@param value? any Its data, which must be encodable as JSON.
+function Tx:emit(name, value) end
+
+--- Adds a [durable job](../guides/jobs.md). The leader runs it at least once, after the transaction has committed.
+---@param name string The name that selects the job's handler. It consists of letters, digits, `_`, `-` and `.`.
+---@param data? any What the handler receives as `job.data`. It must be encodable as at most 32 KiB of JSON.
+---@param options? JobOptions When the job runs, and how often.
+---@return string id The job's ID, or that of the existing job with the same key.
+---@return boolean new False if a job with the same key exists.
+function Tx:enqueue(name, data, options) end
+
+--- Returns the codes, such as vouchers and presale codes, that the request gave with `--code`.
+---@param order? Order Also include the codes that this order was bought with.
+---@return table<string, true> codes The codes.
+function Tx:codes(order) end
+
+--- Lists one of the request's codes under `codes_applied` in the response. Usher detects the codes that change a price
+--- or a rule's decision, so this is needed only for a code that a hook acts on.
+---@param code string The code, as it was typed.
+function Tx:code_applied(code) end
+
+--- Makes the rules evaluate requests as if they came with the given codes and from no user. Use it to carry out a
+--- customer's earlier request during another client's command, as the waiting list does.
+---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
+---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
+function Tx:with_codes(codes, since) end
+
+--- Calls a function whose failure must not fail the command. If the function raises an error, or would need more than
+--- three quarters of the command's budget, its effects are undone and the command continues.
+---@param f function The function to call.
+---@param ... any Its arguments.
+---@return boolean done Whether the function completed.
+---@return any ... The function's results, or its error.
+function Tx:attempt(f, ...) end
+
+--- Reports how much of its budget the command has used.
+---@return integer percent The percentage of the instruction limit or of the time limit, whichever is higher.
+function Tx:used() end
+
+--- Creates an order for free seats. The rules evaluate the request, the order is priced, and the hook `take` runs.
+---@param t TakeOptions The customer, the seats and further options.
+---@return Order order The order.
+function Tx:take(t) end
+
+--- Turns a hold into a booking.
+---@param order Order The hold.
+---@param options? ConfirmOptions The new metadata and the payment details.
+---@return Order order The booked order.
+function Tx:confirm(order, options) end
+
+--- Changes when a hold expires. The rules for the verb `extend` evaluate the request.
+---@param order Order The hold.
+---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules and `hold_max`.
+---@return Order order The extended order.
+function Tx:extend(order, until_ms, options) end
+
+--- Ends an order, or removes some of its places. The remaining places are priced again as a smaller party.
+---@param order Order The order.
+---@param how "released"|"cancelled"|"expired" How the order or the places end.
+---@param seats? SeatLike[] The places to remove. By default the whole order ends.
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also
+--- refunds the non-refundable charges. `owed` records the refund as owed even if the order was paid elsewhere. With
+--- `force`, a hook cannot reject the change. `keep` withholds up to this amount of a booking's refund, such as a fee.
+---@return Order order The order after the change.
+function Tx:finish(order, how, seats, options) end
+
+--- Records a payment. Any amount beyond the balance is owed back as a refund. It needs feature level 3.
+---@param order Order The order, which may have any status.
+---@param payment { method: string, amount?: integer, reference?: string } The amount defaults to the balance. A
+--- repeated method and reference record nothing.
+---@return Order order The order after the payment.
+---@return LedgerEntry entry The payment.
+function Tx:pay(order, payment) end
+
+--- Records a refund, with one entry for each payment that it returns. It fails with `CONFLICT` if the payments do not
+--- cover the amount. It needs feature level 3.
+---@param order Order|string The order, or the ID of an order that has been deleted.
+---@param options? RefundOptions The amount and further details.
+---@return Order|nil order The order after the refund, or nil if it has been deleted.
+---@return LedgerEntry entry The last entry that was written.
+function Tx:refund(order, options) end
+
+--- Gives up money that the order's cancellations have kept. It is then owed as a refund. It needs feature level 3.
+---@param order Order The order, which may have any status.
+---@param amount integer The most to give up.
+---@param to? Order Another order, whose balance the money pays before anything is refunded.
+---@return integer waived The amount that was given up.
+function Tx:waive(order, amount, to) end
+
+--- Returns an order's ledger entries, oldest first.
+---@param order Order|string The order, or the ID of an order that has been deleted.
+---@return LedgerEntry[] entries The entries.
+function Tx:ledger(order) end
+
+--- Returns the ledger entries of all orders, in the order in which they were recorded.
+---@param filter { from?: integer, to?: integer, owed?: boolean, after?: integer, limit?: integer } The same filters as
+--- in the `ledger` command.
+---@return LedgerEntry[] entries At most `limit` entries, which is 100 by default.
+---@return integer? after If there are more entries, the `after` of the next page.
+function Tx:ledger_page(filter) end
+
+--- Moves an order to other places. The rules evaluate the move, and the order is priced again.
+---@param order Order The order.
+---@param seats SeatLike[] All places that the order has after the move.
+---@param options? { rules?: boolean, overbook?: boolean } `rules = false` bypasses the rules. `overbook` lets an area
+--- exceed its capacity.
+---@return Order order The order after the move.
+function Tx:reseat(order, seats, options) end
+
+--- Exchanges seats between two orders. The rules evaluate both. Each order keeps its ticket types and is priced again
+--- for its new seats. A held seat cannot move into a newer hold, because that would restart its time limit.
+---@param one Order The first order.
+---@param seats SeatLike[] The seats that the first order gives up.
+---@param other Order The second order.
+---@param other_seats SeatLike[] The seats that the second order gives up.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules.
+---@return Order one The first order after the swap.
+---@return Order other The second order after the swap.
+function Tx:swap(one, seats, other, other_seats, options) end
+
+--- Transfers a live order to another customer. The rules for the verb `give` evaluate the request, with the new
+--- customer as `ask.customer`. It needs feature level 2, and fails with `CONFLICT` below that.
+---@param order Order The order.
+---@param customer string The ID of the new customer.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules.
+---@return Order order The order after the transfer.
+function Tx:give(order, customer, options) end
+
+--- Moves some of an order's places into a new order, without freeing them in between. The price and the payments are
+--- divided, and the parts of a hold are then priced again. The rules for the verb `split` evaluate the request.
+---@param order Order The order to split.
+---@param seats SeatLike[] The places for the new order.
+---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
+--- hook `split`.
+---@return Order order The new order.
+function Tx:split(order, seats, options) end
+
+--- Changes an order's price or metadata. The difference from the calculated price becomes a separate line, which is
+--- kept when the order moves.
+---@param order Order The order.
+---@param changes { metadata?: string, price?: integer } The new metadata as JSON text, and the new price (0 or more).
+---@return Order order The order after the change.
+function Tx:amend(order, changes) end
+
+--- Replaces an order's contact details. `give` and `forget` erase them. It fails with `CONFLICT` while a node runs a
+--- version before 0.3.0.
+---@param order Order The order.
+---@param contact Contact|nil The details, or nil to erase them.
+---@return Order order The order after the change.
+function Tx:set_contact(order, contact) end
+
+--- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. `give`
+--- and `forget` erase all answers. It fails with `CONFLICT` while a node runs a version before 0.3.0.
+---@param order Order The order.
+---@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases
+--- them.
+---@param ticket_answers? (table|false)[] The answers for each ticket, as in `order.ticket_answers`, with the same
+--- limit. Nil keeps them, and `{}` erases them.
+---@return Order order The order after the change.
+function Tx:set_answers(order, answers, ticket_answers) end
+
+--- Returns a field of an order's record, for the built-in commands.
+---@param order Order The order.
+---@param name string The field's name, such as `check_ins`.
+---@return any value The field's rows.
+function Tx:order_field(order, name) end
+
+--- Replaces a field of an order's record, for the built-in commands.
+---@param order Order The order.
+---@param name string The field's name.
+---@param value any The field's rows, or nil to delete it.
+---@return Order order The order after the change.
+function Tx:set_order_field(order, name, value) end
+
+--- Finds the ticket that a code identifies. The ID of an order stands for all of its places if the order was booked
+--- before feature level 3 and has not been given away or reissued since.
+---@param code string A ticket's code as it was typed, or an order's ID.
+---@return Order|nil order The order that has the ticket. The ticket is valid only if that order is booked.
+---@return integer|string|nil position The ticket's position in `order.tickets`, or nil for an order's ID. Without an
+--- order, it is the reason: `"void"`, `"unknown"`, or `"order_id"` for the ID of an order that needs ticket codes.
+function Tx:ticket(code) end
+
+--- Gives all tickets of a booked order new codes, and voids the old ones.
+---@param order Order The order.
+---@return Order order The same order.
+function Tx:reissue(order) end
+
+--- Signs a key for the link `/orders/ID#KEY`, with which any browser can act as a guest of the shop. The key does not
+--- expire, so send it only to that guest.
+---@param customer string The guest's customer ID.
+---@return string|nil key The key, or nil if the customer is not a guest or the cluster is below feature level 3.
+function Tx:guest_key(customer) end
+
+--- Withdraws seats from sale.
+---@param seats SeatLike[] The seats to block.
+---@param reason? string The reason, which is stored with each seat.
+function Tx:block(seats, reason) end
+
+--- Puts blocked seats back on sale.
+---@param seats SeatLike[] The seats to unblock.
+function Tx:unblock(seats) end
+
+--- Finds the best adjacent free seats that every rule allows and that have a price. It does not reserve them.
+---@param t BestOptions The event, the party size and further options.
+---@return (Seat|Place)[]|nil seats The seats, or nil if none were found. A seat with a ticket type is a `Place`.
+---@return string? reason If none were found, a message that explains why.
+---@return BestFailure? why If rules rejected the blocks that were tried, which rule it was.
+function Tx:best(t) end
+
+--- Tests whether the rules would allow a request, without carrying it out.
+---@param ask JudgeOptions The request.
+---@return true|nil allowed True if the rules allow the request.
+---@return Denial|integer|nil result The rejection. If the request is allowed and `price` is true, its price.
+function Tx:judge(ask) end
+
+--- Finds alternatives close to a seat or an area.
+---
+--- For a seat, it returns up to 16 free blocks of adjacent seats in the same category, nearest first.
+---
+--- For an area, it returns other areas of the event that have enough free places. Areas of the same category come
+--- first, ordered by their distance in the chart's list. It examines at most a few hundred areas.
+---@param seat Seat|Area The starting point.
+---@param count integer The number of places needed.
+---@param options? NearOptions|integer For a seat, the search options. For an area, the maximum number of results.
+---@return Seat[][]|Area[] found The blocks of seats, or the areas.
+function Tx:near(seat, count, options) end
+
+--- Finds a free seat that a request would leave without a free neighbor.
+---@param ask Ask The request.
+---@param aisles? boolean Whether to ignore seats next to an aisle or at the end of a row.
+---@return Seat|nil seat The isolated seat, or nil if there is none.
+function Tx:single(ask, aisles) end
+
+--- Lists the occupied seats that are closer to a seat than a given distance.
+---@param seat Seat The seat to measure from.
+---@param distance number The distance in the chart's units, or in seats if `same_row` is true.
+---@param same_row? boolean Whether to look only along the seat's row.
+---@return Seat[] seats The occupied seats.
+function Tx:within(seat, distance, same_row) end
+
+--- Wraps JSON text so that it is copied into a response unchanged.
+---@param text string Valid JSON text.
+---@return any value A value to put in the command's response.
+function Tx:raw(text) end
+
+--- Summarizes a seating chart.
+---@param id string The chart's ID.
+---@return { id: string, seats: integer, rows: integer, areas: integer, categories: string[] }|nil chart The chart's
+--- counts and categories, or nil if it does not exist.
+function Tx:chart(id) end
+
+--- Adds a seating chart.
+---@param id string The chart's ID.
+---@param plan { rows: table[], areas: table[] } The rows and areas, in the form that `tx:chart_plan` returns.
+function Tx:chart_put(id, plan) end
+
+--- Returns the full contents of a seating chart.
+---@param id string The chart's ID.
+---@return { rows: table[], areas: table[] }|nil plan The rows and areas, or nil if the chart does not exist.
+function Tx:chart_plan(id) end
+
+--- Removes a seating chart that no event uses. It needs feature level 2.
+---@param id string The chart's ID.
+function Tx:chart_remove(id) end
+
+--- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
+--- and then by label. If any of them has no match, it is listed in `lost` and nothing changes.
+---@param event Event The event.
+---@param chart string The ID of the new chart.
+---@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes The affected seats, each as
+--- `{ seat, to, order, customer }`. The result is nil if the cluster is below feature level 2.
+function Tx:event_rechart(event, chart) end
+
+--- Adds an event.
+---@param t { id: string, chart: string, attributes?: string, ruleset?: string, currency?: string, open?: boolean } The
+--- event's properties. `chart` is a chart's ID, and `attributes` is JSON text.
+---@return Event event The new event.
+function Tx:event_put(t) end
+
+--- Changes an event's properties.
+---@param event Event The event.
+---@param changes { attributes?: string, ruleset?: string, chart?: string, open?: boolean, currency?: string } The new
+--- values. Omitted properties do not change.
+function Tx:event_set(event, changes) end
+
+--- Removes an event. It fails while the event has live orders.
+---@param event Event The event.
+function Tx:event_remove(event) end
+
+--- Deletes an order that has ended.
+---@param order Order The order.
+function Tx:order_drop(order) end
+
+--- Anonymizes a customer: replaces the customer's ID in all orders and deletes their metadata.
+---@param customer string The customer's ID.
+---@param replacement? string The ID to use instead. The default is a random ID.
+---@return string replacement The ID that was used.
+---@return integer orders The number of orders that were changed.
+function Tx:forget(customer, replacement) end
+
+--- Calls the policy's hook `forget`, so that the policy can anonymize the customer in its own data.
+---@param customer string The customer's ID.
+---@param replacement string The ID to use instead.
+---@return boolean found Whether the hook found any data about the customer.
+function Tx:forget_kept(customer, replacement) end
+
+--- Returns the deployment record of a policy version.
+---@param version integer The policy version.
+---@return PolicyRecord|nil record The record, or nil if there is no such version.
+function Tx:policy_record(version) end
+
+--- Returns the source files of a policy version.
+---@param version integer The policy version.
+---@return table<string, string>|nil files The text of each file by name, or nil if the version is not stored.
+function Tx:policy_files(version) end
+
+--- Returns the default policy as source files: its `policy.lua` and one module for each file of built-in commands.
+---@return table<string, string> files The text of each file by name.
+function Tx:policy_default() end
+
+--- Returns the `complete` function of a transaction command's argument or option. It fails with `NOPERM` if the user
+--- may not run the command.
+---@param command string The command's name.
+---@param argument string The name of the argument or option.
+---@return nil|fun(tx: Tx, prefix: string): string[] complete The function, or nil if there is none.
+function Tx:completion(command, argument) end
+
+--- Returns the commands that have a form in the shop. The command `guest-forms` builds the forms from them.
+---@return table[] commands For each command, its `guest` declaration, and its `definition` as `commands` lists it.
+function Tx:guest_forms() end
+
+--- Compiles the files and deploys them as the next policy version. It fails with `CONFLICT` if an event uses a ruleset
+--- that they do not define.
+---@param files table<string, string> The text of each file by name.
+---@param author? string The name to record as the author.
+---@param restored? integer For a rollback, the version that the files come from.
+---@return integer version The new version.
+function Tx:policy_put(files, author, restored) end
+
+--- Builds the response of the `seats` command.
+---@param event Event The event.
+---@param full? boolean Whether to describe every seat, as `seats --full` does.
+---@param own? string A JSON list of seat labels, which becomes the field `own` of the response.
+---@return any response A value for the command to return.
+function Tx:seats_view(event, full, own) end

@@ -1,0 +1,130 @@
+---@meta
+--- LuaCATS annotations for the tables that the methods of `tx` accept and return.
+--- Editors read them, and docs/reference/lua-api.md is generated from them.
+
+--- The options of `tx:enqueue`.
+---@class JobOptions
+---@field at? integer Do not run the job before this time, in milliseconds since 1970.
+---@field delay? integer|string Do not run the job before this much time has passed: milliseconds, or text like `"15m"`.
+---@field key? string Add nothing if a waiting, running or failing job with the same name has this key.
+---@field attempts? integer The number of failures after which the job is dead. The default is 150, about one day.
+
+--- The conditions of `tx:orders` and `tx:each_order`. An order must meet all that are given.
+---@class OrderFilter
+---@field customer? string Only this customer's orders.
+---@field event? Event Only orders for this event.
+---@field status? string Only orders with this status. `"live"` means held or booked.
+---@field since? integer Only orders that have changed since this time.
+---@field after? string Start after the order with this ID.
+---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
+
+--- The argument of `tx:take`.
+---@class TakeOptions
+---@field customer? string The customer's ID. It is required unless `late` is given.
+---@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` is given.
+---@field event? Event The event in which labels such as `"A1"` are looked up.
+---@field hold? integer|string|boolean How long to hold the seats: a duration such as `"15m"`, milliseconds, or true
+--- for the shortest `hold_ttl` of their events. If it is omitted, the seats are booked at once.
+---@field metadata? string JSON text to store with the order.
+---@field rules? boolean False bypasses the rules. The order records this in `unjudged`.
+---@field overbook? boolean Whether an area may exceed its capacity.
+---@field late? Order An expired hold to confirm. Its seats must be free, their events must be open, and the rules must
+--- allow the request.
+---@field method? string How the booking was paid, such as `"cash"`. Without it and `unpaid`, a guest's booking is
+--- unpaid, and any other counts as paid elsewhere.
+---@field reference? string The provider's ID of the payment, or a receipt number. It needs `method`.
+---@field unpaid? boolean Whether the booking has an open balance.
+---@field price? integer For an import, the total price. It replaces the policy's prices and charges, and is divided
+--- evenly among the tickets.
+---@field booked_at? integer For an import, the original time of the booking and its payment.
+
+--- The options of `tx:confirm`.
+---@class ConfirmOptions
+---@field metadata? string JSON text that replaces the order's metadata.
+---@field rules? boolean False bypasses the rules.
+---@field method? string How the balance was paid, as in `tx:take`.
+---@field reference? string The provider's ID of the payment, or a receipt number.
+---@field unpaid? boolean Whether the balance stays open.
+
+--- The options of `tx:refund`.
+---@class RefundOptions
+---@field amount? integer The amount. The default is the amount that is owed.
+---@field method? string How the money was returned. The default is the method of the payment.
+---@field reference? string The provider's ID of the refund. A repeated reference records nothing.
+---@field payment? integer The ledger entry of the payment to return. By default, newer payments are returned first.
+---@field owed? boolean Whether the refund is only owed and has not been made yet.
+
+--- The argument of `tx:best`.
+---@class BestOptions
+---@field event Event|Event[] The event. With a list, the same seats must be free at every event, and the result
+--- contains the seats of all of them.
+---@field count integer The number of seats.
+---@field customer? string The customer for whom the rules evaluate the seats.
+---@field category? string Search only this category.
+---@field also? Event[] Further events at which the same seats must be free. Their seats are not returned.
+---@field types? string[] The ticket type of each person, with `""` for none. Without it, seats are evaluated and
+--- priced without ticket types, and a `BADARG` from the price function does not exclude them.
+---@field hold? integer|string Evaluate the seats as a hold of this duration, as in `tx:take`. By default they are
+--- evaluated as a booking.
+---@field leaves? SeatLike[] For a move, the places that the order gives up. They count as free, and the rules evaluate
+--- the new seats together with those that the order keeps.
+---@field order? Order The order that moves. The default is the order that has the seats in `leaves`.
+---@field score? Score The ranking of blocks.
+---@field orphans? boolean False never leaves a single free seat, and true ignores the question. By default, blocks
+--- that leave no single seat are preferred.
+---@field split? boolean Whether the party may be split into groups of at least two if no block is large enough.
+---@field tries? integer The maximum number of blocks to evaluate. The default is 1,000. The rules' `seat` functions are
+--- called for at most 32 times as many seats.
+
+--- Describes why `tx:best` found no seats.
+---@class BestFailure
+---@field rule string The rule that rejected the most blocks. `"price"` means the price function.
+---@field refused integer The number of blocks that this rule rejected.
+---@field tried integer The number of blocks that were evaluated.
+---@field denial? Denial The rejection of the first block, if one rule rejected all of them.
+
+--- The argument of `tx:judge`.
+---@class JudgeOptions
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait" The kind of request.
+---@field customer? string The customer's ID.
+---@field seats? SeatLike[] All places that the order would have afterward.
+---@field leaves? SeatLike[] For a move, the places that the order gives up.
+---@field order? Order The existing order that the request changes.
+---@field metadata? string The request's metadata, as JSON text.
+---@field event? Event For `wait`, the event to wait for.
+---@field count? integer For `wait`, the number of places to wait for.
+---@field hold? integer|string For `take`, the duration of the hold, as in `tx:take`. By default it is a booking.
+---@field price? boolean Whether to call the price function too and return the price.
+---@field rules? boolean False skips the rules, so that only the price function is called.
+---@field trace? boolean Whether this is the client's actual request. A dry run then reports each rule's result for it.
+
+--- The options of `tx:near` for a seat.
+---@class NearOptions
+---@field most? integer The maximum number of blocks to return, up to 16.
+---@field singles? "never"|"ends" `"never"` excludes blocks that leave a single free seat. `"ends"` allows a single
+--- seat only next to an aisle or at the end of a row.
+---@field section? boolean Whether to search only the seat's section.
+---@field far? boolean Whether to search the whole chart, however long that takes.
+---@field any? boolean Whether to accept seats of any category.
+---@field leaves? SeatLike[] Seats to treat as free.
+
+--- The record of one policy deployment.
+---@class PolicyRecord
+---@field version integer The policy version.
+---@field time integer The time of the deployment.
+---@field author string The user who deployed it.
+---@field sha256 string The SHA-256 hash of the policy's files.
+---@field name string|nil The policy's name. It is nil if an older version of Usher wrote the record without it.
+---@field restored integer|nil The version that a rollback restored, or -1 for a deployment. It is nil when `name` is.
+
+--- The settings that apply to an event, with defaults filled in. `tx:settings` returns them.
+---@class Settings
+---@field hold_ttl integer How long a new hold lasts.
+---@field hold_max integer How long a hold may last with extensions, counted from when the seats were first held.
+---@field wait_ttl integer How long a hold offered by the waiting list lasts. It never exceeds `hold_max`.
+---@field late_confirm boolean|nil Whether an expired hold can still be confirmed.
+---@field rules Rule[] The rules, in the order in which they run.
+---@field price nil|fun(tx: Tx, ask: Ask, seat: Place): integer The price function.
+---@field hooks Hooks The hooks.
+---@field best? { score?: Score, orphans?: boolean } The default options of the `best` command.
+---@field settings? any The policy's custom settings.
