@@ -175,8 +175,13 @@ bool members_request_add(struct members *m)
     }
     cluster_status(l->cluster, &s);
     struct sim_node *out = random_of(m->w, &s, false);
-    for (unsigned i = 0; i < m->w->count && out != NULL; i++) {
-        if (!is_member(&s, m->w->nodes[i].address)) {
+    /* wipe() runs the simulation, which invalidates s.members, so read them all first. */
+    uint32_t outsiders = 0;
+    for (unsigned i = 0; i < m->w->count; i++) {
+        outsiders |= (uint32_t)!is_member(&s, m->w->nodes[i].address) << i;
+    }
+    for (unsigned i = 0; i < m->w->count; i++) {
+        if (outsiders >> i & 1) {
             m->w->nodes[i].in_member_change = true;
             wipe(&m->w->nodes[i]); /* A removed node may still list another one as a member. */
         }

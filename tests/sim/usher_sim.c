@@ -19,6 +19,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#if defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/common_interface_defs.h>
+#endif
+
 #include "sim_run.h"
 
 #define JOBS_MAX 64
@@ -48,11 +52,16 @@ static void on_alarm(int number)
     _exit(n > 0 ? 1 : 3);
 }
 
-/* Prints the current seed after a failed assertion or a segmentation fault. */
-static void on_crash(int number)
+static void print_crashed_seed(void)
 {
     ssize_t n = write(STDERR_FILENO, crash_text, strlen(crash_text));
     (void)n;
+}
+
+/* Prints the current seed after a failed assertion or a segmentation fault. */
+static void on_crash(int number)
+{
+    print_crashed_seed();
     (void)signal(number, SIG_DFL);
     (void)raise(number);
 }
@@ -63,7 +72,9 @@ static void watch_seed(uint64_t seed)
     (void)snprintf(crash_text, sizeof crash_text, "seed %" PRIu64 ": crashes\n", seed);
     (void)signal(SIGALRM, on_alarm);
     (void)signal(SIGABRT, on_crash);
-#if !defined(__SANITIZE_ADDRESS__) /* AddressSanitizer's own report is more useful. */
+#if defined(__SANITIZE_ADDRESS__) /* Keep AddressSanitizer's report, and add the seed to it. */
+    __sanitizer_set_death_callback(print_crashed_seed);
+#else
     (void)signal(SIGSEGV, on_crash);
 #endif
     (void)alarm(SEED_SECONDS_MAX);
