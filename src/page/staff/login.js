@@ -5,12 +5,15 @@ import { request, setLogin } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { publicPath } from "../shared/paths.js";
 import { browserStore, tabStore } from "../shared/storage.js";
+import { useWords } from "./parts/assets.js";
 
-/** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[] }} User */
+/** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[],
+ *   staff_role?: "door"|"cashier"|"manager" }} User */
 /** The check-in session of a device at the door. It is kept in localStorage, because each scanned ticket opens a new tab that
  * does not share this tab's sessionStorage.
  * @typedef {{ event: string, door: string, login: string|null, until: number }} CheckInSession */
 
+const t = useWords("common");
 const LOGIN_KEY = "usher-staff", CHECK_IN_KEY = "usher-door";
 
 /** Returns this device's check-in session, or null if there is none or it has expired. @returns {CheckInSession|null} */
@@ -53,11 +56,11 @@ function authorizationHeader(name, secret) {
 async function tryLogin(login) {
     const response = await fetch(publicPath("/v1/whoami"), { method: "POST", body: "{}", credentials: "omit",
         headers: { "Content-Type": "application/json", Authorization: login } }).catch(() => null);
-    if (!response) return "Cannot reach the server. Check that this device is on the venue's network.";
-    if (response.status === 401) return "Incorrect username or password.";
-    if (!response.ok) return (await response.json().catch(() => ({}))).detail ?? "The server returned an error. Try again.";
+    if (!response) return t("login-offline");
+    if (response.status === 401) return t("login-incorrect");
+    if (!response.ok) return (await response.json().catch(() => ({}))).detail ?? t("login-failed");
     const user = await response.json();
-    return isStaff(user) ? user : "This account does not have staff access.";
+    return isStaff(user) ? user : t("login-not-staff");
 }
 
 /** @param {User} user */
@@ -90,7 +93,7 @@ export function loginForm(venue) {
         autofocus: true });
     const secret = h("input", { name: "password", type: "password", autocomplete: "current-password", required: true,
         "aria-describedby": "login-fault" });
-    const button = h("button", { class: "primary" }, "Log in");
+    const button = h("button", { class: "primary" }, t("log-in"));
     /** @param {Event} event */
     async function submit(event) {
         event.preventDefault();
@@ -109,7 +112,7 @@ export function loginForm(venue) {
         location.reload();
     }
     return h("main", { class: "login" }, h("form", { class: "card stack", onsubmit: submit },
-        h("div", null, h("p", { class: "soft" }, venue), h("h1", null, "Box office")),
-        h("label", null, "Username", name), h("label", null, "Password", secret), errorSlot, button,
-        h("p", { class: "small soft" }, "To use an API key, enter it as the password and leave the username empty.")));
+        h("div", null, h("p", { class: "soft" }, venue), h("h1", null, t("box-office"))),
+        h("label", null, t("username"), name), h("label", null, t("password"), secret), errorSlot, button,
+        h("p", { class: "small soft" }, t("login-key-help"))));
 }

@@ -2,6 +2,9 @@
  * request with this script. It repeats the request with the login and displays the response. */
 import { publicPath } from "../shared/paths.js";
 import { loginForm, storedLogin } from "./login.js";
+import { assetsLoaded, useWords } from "./parts/assets.js";
+
+const t = useWords("common");
 
 /** Saves a response that is not a page, such as a CSV file. @param {Response} response */
 async function download(response) {
@@ -10,7 +13,7 @@ async function download(response) {
     link.download = /filename="?([^";]+)/.exec(response.headers.get("Content-Disposition") ?? "")?.[1]
         ?? new URL(response.url).pathname.split("/").pop() ?? "";
     link.click();
-    if (!document.querySelector("main")) document.body.append(`${link.download} was downloaded.`);
+    if (!document.querySelector("main")) document.body.append(t("downloaded", { name: link.download }));
 }
 
 /** Submits a form that posts to a plugin, and adds the staff login. Other forms are left to the browser.
@@ -54,4 +57,4 @@ async function open(url, init) {
     return document.body.replaceChildren(text);
 }
 
-void open(location.href);
+void assetsLoaded().then(() => open(location.href));

@@ -1,46 +1,48 @@
 /* The entry point of the box office. It checks the login, routes URLs to views, and renders the navigation bar. */
 import { onConnectionChange, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
-import { loadTranslations } from "../shared/text.js";
+import { changeLanguage, language, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
+import { can, loadPermissions } from "./data/access.js";
 import { runCommand } from "./data/ask.js";
 import { setZone } from "./data/words.js";
 import { currentUser, logOut, loginForm } from "./login.js";
+import { LANGUAGES, assetsLoaded, useWords } from "./parts/assets.js";
 import { navigate } from "./parts/go.js";
 import { errorBox } from "./parts/problem.js";
+import { confirmDiscard } from "./parts/unsaved.js";
+import { NAV_LINKS, routeOf } from "./routes.js";
 
 /** @typedef {import("./login.js").User} User */
 /** The argument of a view's open() function. `params` holds the path segments that the route captured.
  * @typedef {{ params: string[], query: URLSearchParams, user: User, venue: string }} Context */
-/** An open view. `close` stops its timers and streams.
- * @typedef {{ title: string, element: HTMLElement, close?: () => void, wide?: boolean }} View */
-/** @typedef {{ open(context: Context): Promise<View> }} ViewModule */
+/** An open view. `close` stops its timers and streams. While `unsaved` returns true, leaving the view needs a confirmation.
+ * @typedef {{ title: string, element: HTMLElement, close?: () => void, unsaved?: () => boolean, wide?: boolean }} View */
 
-/** @type {[RegExp, () => Promise<ViewModule>][]} */
-const ROUTES = [
-    [/^\/staff$/, () => import("./views/today.js")],
-    [/^\/staff\/events\/([^/]+)$/, () => import("./counter/counter.js")],
-    [/^\/staff\/events\/([^/]+)\/list$/, () => import("./views/door_list.js")],
-    [/^\/staff\/events\/([^/]+)\/waiting$/, () => import("./views/waiting.js")],
-    [/^\/staff\/orders$/, () => import("./views/search.js")],
-    [/^\/staff\/orders\/([^/]+)$/, () => import("./counter/counter.js").then(({ openOrder }) => ({ open: openOrder }))],
-    [/^\/staff\/tickets$/, () => import("./views/tickets.js")],
-    [/^\/staff\/door(?:\/([^/]+))?$/, () => import("./views/door.js")],
-    [/^\/staff\/new$/, () => import("./views/new_event.js")],
-    [/^\/staff\/rules$/, () => import("./views/rules.js")],
-    [/^\/staff\/plugins$/, () => import("./views/plugins.js")],
-    [/^\/staff\/cluster$/, () => import("./views/cluster.js")],
-];
-
-/** The navigation links: path, label, and whether only admins see the link. @type {[string, string, boolean][]} */
-const NAV_LINKS = [["/staff", "Events", false], ["/staff/orders", "Orders", false], ["/staff/door", "Door", false],
-    ["/staff/new", "New event", false], ["/staff/rules", "Rules", true], ["/staff/plugins", "Plugins", true],
-    ["/staff/cluster", "Cluster", false]];
-
+const t = useWords("common");
 const main = h("main", { id: "main", tabindex: -1 });
 /** @type {View|null} */
 let current = null;
 let generation = 0;
+/** The history entry of the current view, which is restored if the user decides not to leave it. */
+let shown = { address: location.href, state: history.state };
+
+/** Returns the navigation links to the views that the user may open. */
+const permittedLinks = () => NAV_LINKS.filter(([path]) => can(routeOf(path)?.[2] ?? ""));
+
+/** Returns a view that consists of a message and a link to the start page. @param {string} title @param {Node} [content] */
+function messageView(title, content = h("h1", null, title)) {
+    return { title, element: h("div", { class: "stack" }, content,
+        h("p", null, h("a", { href: publicPath("/staff") }, t("back-to-start")))) };
+}
+
+/** Returns the control that changes the page's language. */
+function languagePicker() {
+    const picker = h("select", { class: "language", "aria-label": t("language"), onchange: () => changeLanguage(picker.value) },
+        Object.entries(LANGUAGES).map(([code, name]) => h("option", { value: code, lang: code,
+            selected: code === language() }, name)));
+    return picker;
+}
 
 /** Appends the links of plugins to the navigation. The box office works without them, for example on an older node.
  * @param {HTMLElement} nav */
@@ -53,15 +55,14 @@ async function addPluginLinks(nav) {
 /** Returns the top bar, with the navigation links, the logout button and the connection warning.
  * @param {User} user @param {string} venue */
 function topBar(user, venue) {
-    const links = NAV_LINKS.filter(([, , admin]) => !admin || user.access === "admin")
-        .map(([href, name]) => h("a", { href: publicPath(href) }, name));
-    const nav = h("nav", { "aria-label": "Box office" }, links);
+    const links = permittedLinks().map(([href, key]) => h("a", { href: publicPath(href) }, t(key)));
+    const nav = h("nav", { "aria-label": t("box-office") }, links);
     void addPluginLinks(nav);
-    const logOutButton = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
-    const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, "Connection lost. Reconnecting…");
+    const logOutButton = user.name && h("button", { class: "quiet", onclick: logOut }, t("log-out", { name: user.name }));
+    const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, t("connection-lost"));
     onConnectionChange((unreachable) => { connectionWarning.hidden = !unreachable; });
-    return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, "Skip to content"),
-        h("span", { class: "theatre" }, venue), nav, logOutButton, connectionWarning);
+    return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, t("skip")),
+        h("span", { class: "theatre" }, venue), nav, languagePicker(), logOutButton, connectionWarning);
 }
 
 function highlightNavLink() {
@@ -82,15 +83,25 @@ function highlightNavLink() {
 /** Loads and opens the view that matches the current URL.
  * @param {User} user @param {string} venue @returns {Promise<View>} */
 async function openCurrentView(user, venue) {
-    for (const [pattern, load] of ROUTES) {
-        const found = pattern.exec(nodePath());
-        if (!found) continue;
-        const params = found.slice(1).map((part) => part && decodeURIComponent(part));
-        const view = await load();
-        return view.open({ params, query: new URLSearchParams(location.search), user, venue });
-    }
-    return { title: "Not found", element: h("div", { class: "stack" }, h("h1", null, "Page not found"),
-        h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
+    const route = routeOf(nodePath());
+    if (!route) return messageView(t("not-found"));
+    const [pattern, file, command, opener = "open"] = route;
+    if (!can(command)) return messageView(t("not-permitted"));
+    const params = (pattern.exec(nodePath()) ?? []).slice(1).map((part) => part && decodeURIComponent(part));
+    const module = await import(`./${file}`);
+    await assetsLoaded();
+    return module[opener]({ params, query: new URLSearchParams(location.search), user, venue });
+}
+
+/** Returns whether the current view may be replaced. If it has unsaved changes, the user decides. The address has already changed
+ * at this point, so it is restored while the user decides. */
+async function mayLeave() {
+    if (!current?.unsaved?.()) return true;
+    const target = { address: location.href, state: history.state };
+    history.pushState(shown.state, "", shown.address);
+    if (document.querySelector("dialog[open]") || !await confirmDiscard()) return false;
+    history.replaceState(target.state, "", target.address);
+    return true;
 }
 
 /** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is
@@ -98,7 +109,10 @@ async function openCurrentView(user, venue) {
  * @param {User} user @param {string} venue @param {boolean} first True on page load, when the focus must not be
  * moved. */
 async function show(user, venue, first) {
+    if (!await mayLeave()) return;
     const started = ++generation;
+    const home = permittedLinks()[0]?.[0];
+    if (nodePath() === "/staff" && home && home !== "/staff") history.replaceState(null, "", publicPath(home));
     highlightNavLink();
     main.setAttribute("aria-busy", "true");
     /** @type {View} */
@@ -106,8 +120,7 @@ async function show(user, venue, first) {
     try {
         view = await openCurrentView(user, venue);
     } catch (error) {
-        view = { title: "Error", element: h("div", { class: "stack" }, errorBox(error),
-            h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
+        view = messageView(t("error"), errorBox(error));
     }
     if (started !== generation) {
         view.close?.();
@@ -115,10 +128,11 @@ async function show(user, venue, first) {
     }
     current?.close?.();
     current = view;
+    shown = { address: location.href, state: history.state };
     main.setAttribute("aria-busy", "false");
     main.classList.toggle("wide", view.wide === true);
     fill(main, view.element);
-    document.title = `${view.title} · Box office`;
+    document.title = `${view.title} · ${t("box-office")}`;
     if (first) return;
     window.scrollTo(0, 0);
     main.focus({ preventScroll: true });
@@ -136,18 +150,20 @@ function handleLinkClick(event) {
 }
 
 async function start() {
-    await loadTranslations(["en"], (language) => import(`../shared/words/${language}.js`));
+    await Promise.all([assetsLoaded(), loadTranslations(Object.keys(LANGUAGES), (code) => import(`../shared/words/${code}.js`))]);
     const settings = await request("GET", "/shop/settings", undefined, { retry: false }).catch(() => ({}));
-    const venue = settings.name || "Box office";
+    const venue = settings.name || t("box-office");
     setZone(settings.time_zone);
     const user = await currentUser();
     if (!user) {
         document.body.append(loginForm(venue));
         return;
     }
+    await loadPermissions(user);
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
     window.addEventListener("popstate", () => show(user, venue, false));
+    window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);
 }
 

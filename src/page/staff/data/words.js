@@ -1,5 +1,7 @@
 /* Formats names, seats and times for the box office. */
+import { locale } from "../../shared/text.js";
 import { formatTime, startOf } from "../../shared/time.js";
+import { useWords } from "../parts/assets.js";
 
 export { startOf };
 
@@ -7,8 +9,13 @@ export { startOf };
 /** @typedef {import("./ask.js").Event} Event */
 /** @typedef {import("../../shared/time.js").Moment} Moment */
 
-// The box office is in English. Dates and times use the user's English locale if there is one, and en-GB otherwise.
-const locale = navigator.languages.find((one) => one.startsWith("en-")) ?? "en-GB";
+const t = useWords("common");
+
+/** Returns the locale for dates and numbers. English without a region means British English, which has a 24-hour clock. */
+export const staffLocale = () => locale() === "en" ? "en-GB" : locale();
+
+/** Formats a number for the user's locale, such as "1,200". @param {number} value */
+export const formatNumber = (value) => value.toLocaleString(staffLocale());
 
 const DEVICE_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 let zone = DEVICE_ZONE;
@@ -23,11 +30,11 @@ export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${t
 /** @param {Event} event */
 export function titleOf(event) {
     const { title, name } = event.attributes ?? {};
-    return String(title ?? name ?? `Event ${event.event}`);
+    return String(title ?? name ?? t("event-name", { event: event.event }));
 }
 
-/** @param {Moment|number} when @param {Intl.DateTimeFormatOptions} options */
-const format = (when, options) => formatTime(when, locale, options, zone);
+/** Formats a moment in the venue's time zone. @param {Moment|number} when @param {Intl.DateTimeFormatOptions} options */
+export const format = (when, options) => formatTime(when, staffLocale(), options, zone);
 
 /** Formats a time of day, such as "19:30". @param {Moment|number} when */
 export const timeOfDay = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
@@ -74,7 +81,7 @@ export const COUNTER = "counter-";
 export function nameOf(order) {
     const { name, email } = order.metadata ?? {};
     const given = name || email;
-    return String(given || (order.customer.startsWith(COUNTER) ? "Counter sale" : order.customer));
+    return String(given || (order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer));
 }
 
 /** @param {{ metadata?: any }} order */
@@ -114,6 +121,9 @@ export const countOf = (places) => places.reduce((sum, place) => sum + (place.co
 /** Formats a count with its noun, such as "1 seat" or "3 seats".
  * @param {number} n @param {string} one @param {string} [many] */
 export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
+
+/** Returns the translated name of an order's status. @param {string} status */
+export const statusName = (status) => t(`status-${status}`);
 
 export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "released",
     cancelled: "cancelled", expired: "expired" });

@@ -3,6 +3,9 @@ import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { localized } from "../../shared/text.js";
 import { runCommand } from "../data/ask.js";
+import { useWords } from "./assets.js";
+
+const t = useWords("common");
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../../shop/fields.js").Question} Question */
@@ -10,7 +13,7 @@ import { runCommand } from "../data/ask.js";
 /** Formats an answer. `question` is undefined if the policy no longer asks it.
  * @param {any} value @param {Question|undefined} question @param {string|null} currency */
 function answerText(value, question, currency) {
-    if (typeof value === "boolean") return value ? "Yes" : "No";
+    if (typeof value === "boolean") return t(value ? "yes" : "no");
     if (question?.type === "amount") return money(value, currency);
     return localized(question?.choices?.find((choice) => choice.value === value)?.label ?? String(value));
 }
@@ -20,7 +23,8 @@ function answerText(value, question, currency) {
 export function answerList(order, event) {
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));
     const rows = [order.answers, ...order.ticket_answers ?? []].flatMap((answers, i) => Object.entries(answers ?? {})
-        .map(([name, value]) => ({ name, value, prefix: i > 0 ? `Ticket ${i} (${tickets[i - 1]?.seat}): ` : "" })));
+        .map(([name, value]) => ({ name, value,
+            prefix: i > 0 ? `${t("ticket-of-seat", { number: i, seat: tickets[i - 1]?.seat })}: ` : "" })));
     if (rows.length === 0) return null;
     const list = h("dl", { class: "answers" });
     const draw = (/** @type {Question[]} */ questions) => fill(list, rows.flatMap(({ name, value, prefix }) => {

@@ -1,7 +1,10 @@
 /* The header and the seat counts that all views of an event share. */
 import { fill, h } from "../../shared/dom.js";
-import { dateAndTime, startOf, titleOf } from "../data/words.js";
+import { dateAndTime, formatNumber, startOf, titleOf } from "../data/words.js";
+import { useWords } from "./assets.js";
 import { staffUrl } from "./go.js";
+
+const t = useWords("common");
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
@@ -37,27 +40,24 @@ export function countsLine(event) {
     /** @param {Event} now */
     function update(now) {
         const { sold, held, free, blocked } = totals(now);
-        /** @type {[string, string, number][]} */
-        const parts = [["sold", "sold", sold], ["held", "held", held], ["free", "available", free],
-            ["blocked", "blocked", blocked]];
-        fill(element, parts.map(([className, name, count]) => h("div", { class: className }, h("dt", null, name),
-            h("dd", { class: count === 0 ? "none" : null }, count))));
+        fill(element, Object.entries({ sold, held, free, blocked }).map(([state, count]) => h("div", { class: state },
+            h("dt", null, t(`count-${state}`)), h("dd", { class: count === 0 ? "none" : null }, formatNumber(count)))));
     }
     update(event);
     return { element, update };
 }
 
-const VIEWS = [["", "Seats"], ["list", "Orders"], ["waiting", "Waiting list"]];
+const VIEWS = [["", "tab-seats"], ["list", "tab-orders"], ["waiting", "tab-waiting"]];
 
 /** Returns an event's header: its title, its start time and the tabs for its views. `currentTab` is the current tab's
  * path segment.
  * @param {Event} event @param {string} currentTab */
 export function eventHeader(event, currentTab) {
     return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
-        h("p", { class: "soft" }, dateAndTime(startOf(event)), event.status === "open" ? "" : " · closed")),
-        h("nav", { class: "tabs no-print", "aria-label": "This event" }, VIEWS.map(([part, name]) => h("a", {
+        h("p", { class: "soft" }, dateAndTime(startOf(event)), event.status === "open" ? "" : ` · ${t("event-closed")}`)),
+        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, VIEWS.map(([part, key]) => h("a", {
             href: part ? staffUrl("events", event.event, part) : staffUrl("events", event.event),
-            "aria-current": part === currentTab ? "page" : null }, name))));
+            "aria-current": part === currentTab ? "page" : null }, t(key)))));
 }
 
 /** Returns the header and counts for views without a seat map. It matches the map view, so nothing shifts between tabs.

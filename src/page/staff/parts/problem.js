@@ -2,12 +2,11 @@
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { localizeTimes } from "../data/words.js";
+import { useWords } from "./assets.js";
 
-const MESSAGES = /** @type {Record<string, string>} */ ({
-    OFFLINE: "Cannot reach the server. Check whether the change was saved before you try again.",
-    NOQUORUM: "Sales are paused because too few servers are reachable. They will resume automatically.",
-    NOPERM: "You do not have permission to do this.",
-});
+const t = useWords("common");
+/** The error codes that have a message of their own in words/common/. */
+const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOPERM"];
 
 /** Capitalizes the first letter of a text. @param {string} text */
 const capitalize = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
@@ -23,8 +22,8 @@ export function hintOf(error) {
 
 /** Returns the message and the hint that staff see for an error. @param {unknown} error */
 export function describeError(error) {
-    if (!(error instanceof Problem)) return { text: "Something went wrong. Please reload the page.", hint: String(error) };
-    const known = MESSAGES[error.code];
+    if (!(error instanceof Problem)) return { text: t("error-unexpected"), hint: String(error) };
+    const known = TRANSLATED.includes(error.code) ? t(`error-${error.code}`) : undefined;
     return { text: known ?? capitalize(localizeTimes(error.detail)), hint: known ? error.detail : hintOf(error) };
 }
 
@@ -47,7 +46,7 @@ export function confirmDialog(question, verb, options = {}) {
         const yes = h("button", { value: "yes", class: options.danger ? "primary grave" : "primary" }, verb);
         const dialog = h("dialog", { "aria-labelledby": "question" }, h("form", { method: "dialog", class: "stack" },
             h("h2", { id: "question" }, question), options.text && h("div", null, options.text),
-            h("div", { class: "line end" }, h("button", { value: "no", autofocus: true }, options.dismiss ?? "Cancel"), yes)));
+            h("div", { class: "line end" }, h("button", { value: "no", autofocus: true }, options.dismiss ?? t("cancel")), yes)));
         dialog.addEventListener("close", () => {
             dialog.remove();
             resolve(dialog.returnValue === "yes");
@@ -66,6 +65,7 @@ export async function runAction(button, errorSlot, work) {
         await work();
     } catch (error) {
         errorSlot.replaceChildren(errorBox(error));
+        errorSlot.scrollIntoView({ block: "nearest" });
     } finally {
         if (button) button.disabled = false;
     }

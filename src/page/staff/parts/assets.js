@@ -1,0 +1,49 @@
+/* Loads the translations and the stylesheet of a view on demand. A module declares them at its top level, and the frame waits for
+ * them before it opens the view. Top-level `await` is avoided, because Safari fails when several modules import such a module. */
+import { h } from "../../shared/dom.js";
+import { publicPath } from "../../shared/paths.js";
+import { loadTranslations, translate } from "../../shared/text.js";
+
+/** The languages of the box office, with their own names. Every folder in words/ has one file for each. */
+export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" };
+
+/** @type {Map<string, Promise<unknown>>} */
+const loading = new Map();
+/** @type {Set<string>} */
+const loadedAreas = new Set();
+
+/** Loads the messages of an area. Its keys get the area's name as a prefix, so two areas may use the same key.
+ * @param {string} area */
+async function loadArea(area) {
+    await loadTranslations(Object.keys(LANGUAGES), async (language) => {
+        const messages = (await import(`../words/${area}/${language}.js`)).default;
+        return { default: Object.fromEntries(Object.entries(messages).map(([key, text]) => [`${area}:${key}`, text])) };
+    });
+    loadedAreas.add(area);
+}
+
+/** Starts loading words/AREA/, and returns a function that translates its keys like translate(). A key that the area lacks is
+ * looked up in words/common/. The function must not be called at the top level of a module, because the messages arrive later.
+ * @param {string} area @returns {(key: string, values?: Record<string, string|number>) => string} */
+export function useWords(area) {
+    for (const name of ["common", area]) if (!loading.has(name)) loading.set(name, loadArea(name));
+    return (key, values) => {
+        if (!loadedAreas.has(area)) throw new Error(`the text "${key}" was requested before words/${area}/ had loaded`);
+        const own = `${area}:${key}`, text = translate(own, values);
+        return text === own ? translate(`common:${key}`, values) : text;
+    };
+}
+
+/** Starts loading styles/NAME.css. The stylesheet stays active in later views, so its selectors must be specific to its view.
+ * @param {string} name */
+export function useStyles(name) {
+    const href = publicPath(`/page/staff/styles/${name}.css`);
+    if (loading.has(href)) return;
+    loading.set(href, new Promise((resolve) => {
+        const link = h("link", { rel: "stylesheet", href, onload: resolve, onerror: resolve });
+        document.head.insertBefore(link, document.querySelector("link[media=print]")); // The print styles must come last.
+    }));
+}
+
+/** Resolves when everything that useWords() and useStyles() have requested has loaded. */
+export const assetsLoaded = () => Promise.all(loading.values());

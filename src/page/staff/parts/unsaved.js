@@ -1,0 +1,21 @@
+/* Warns before the user leaves a view with unsaved changes, whether by a link, the Back button, a reload or closing the tab.
+ * A view opts in by returning an `unsaved` function. */
+import { h } from "../../shared/dom.js";
+import { useWords } from "./assets.js";
+import { confirmDialog } from "./problem.js";
+
+const t = useWords("common");
+
+/** Asks the user whether to discard unsaved changes. Resolves to true if they agree. */
+export const confirmDiscard = () => confirmDialog(t("unsaved-question"), t("unsaved-discard"),
+    { text: h("p", null, t("unsaved-text")), danger: true, dismiss: t("unsaved-stay") });
+
+/** Tracks whether the user has edited any field in `container`. Use `unsaved` as the view's function of that name, and call
+ * `saved` after each successful save, before navigating. Call `edited` for changes that fire no input event.
+ * @param {HTMLElement} container */
+export function trackEdits(container) {
+    let dirty = false;
+    const edited = () => { dirty = true; };
+    container.addEventListener("input", edited);
+    return { unsaved: () => dirty, edited, saved: () => { dirty = false; } };
+}

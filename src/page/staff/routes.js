@@ -1,0 +1,37 @@
+/* The views of the box office and the links to them. Each names a command, and is available only to users who may run it. */
+
+/** A view: the pattern of its path, its module, the command that the user needs, and the exported function that opens it, which
+ * is `open` by default. The groups of the pattern become the view's `params`.
+ * @typedef {[pattern: RegExp, module: string, command: string, opener?: string]} Route */
+
+/** @type {Route[]} */
+export const ROUTES = [
+    [/^\/staff$/, "views/today.js", "book"],
+    [/^\/staff\/events\/([^/]+)$/, "counter/counter.js", "book"],
+    [/^\/staff\/events\/([^/]+)\/list$/, "views/door_list.js", "orders"],
+    [/^\/staff\/events\/([^/]+)\/waiting$/, "views/waiting.js", "orders"],
+    [/^\/staff\/orders$/, "views/search.js", "orders"],
+    [/^\/staff\/orders\/([^/]+)$/, "counter/counter.js", "orders", "openOrder"],
+    [/^\/staff\/customers(?:\/([^/]+))?$/, "views/customers.js", "orders"],
+    [/^\/staff\/tickets$/, "views/tickets.js", "orders"],
+    [/^\/staff\/door(?:\/([^/]+))?$/, "views/door.js", "check-in"],
+    [/^\/staff\/productions(?:\/([^/]+))?(?:\/([^/]+))?$/, "views/productions/index.js", "add-event"],
+    [/^\/staff\/new$/, "views/new_event.js", "add-event"],
+    [/^\/staff\/charts\/([^/]+)\/arrange$/, "views/arrange.js", "add-event"],
+    [/^\/staff\/reports(?:\/([^/]+))?$/, "views/reports/index.js", "takings"],
+    [/^\/staff\/team$/, "views/team.js", "key"],
+    [/^\/staff\/rules$/, "views/rules.js", "deploy-policy"],
+    [/^\/staff\/plugins$/, "views/plugins.js", "deploy-policy"],
+    [/^\/staff\/cluster$/, "views/cluster.js", "nodes"],
+];
+
+/** The navigation links, each with its path and the key of its label in words/common/. @type {[string, string][]} */
+export const NAV_LINKS = [
+    ["/staff", "nav-events"], ["/staff/customers", "nav-customers"], ["/staff/door", "nav-door"],
+    ["/staff/productions", "nav-productions"], ["/staff/new", "nav-new-event"], ["/staff/reports", "nav-reports"],
+    ["/staff/team", "nav-team"], ["/staff/rules", "nav-rules"], ["/staff/plugins", "nav-plugins"],
+    ["/staff/cluster", "nav-cluster"],
+];
+
+/** Returns the route for a path on the node, or undefined. @param {string} path */
+export const routeOf = (path) => ROUTES.find(([pattern]) => pattern.test(path));
