@@ -1,0 +1,96 @@
+--- The audit trail records who changed what, and when. It is part of the key-value data, so it is replicated and
+--- survives log compaction:
+---
+---   \1audit                 the number of entries that were ever recorded
+---   \1audit:KIND:POSITION   one AuditEntry
+---
+--- POSITION is derived from the entry's time and number so that newer entries sort first. Each kind has its own limit,
+--- so a program that creates many codes cannot push out the record of keys or policies.
+local M = {}
+
+local COUNT, PREFIX = "\1audit", "\1audit:"
+local TIME_MAX, NUMBER_MAX = 999999999999999, 999999999999
+local TEXT_CHARACTERS_MAX, ITEMS_MAX, DEPTH_MAX = 200, 20, 2
+
+--- The kinds of entry.
+M.KINDS = { "production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin" }
+
+--- The number of entries that are kept of each kind. Recording one more deletes the oldest.
+M.ENTRIES_MAX = 50000
+
+local IS_KIND = {}
+for _, kind in ipairs(M.KINDS) do IS_KIND[kind] = true end
+
+---@class AuditEntry
+---@field number integer The entry's serial number.
+---@field time integer When the change was made, in milliseconds since 1970.
+---@field user string The user who made it, or "" on a node without users.
+---@field kind string One of KINDS.
+---@field action string What was done, such as "created".
+---@field subject string The ID or name of what was changed.
+---@field details? table
+
+--- Returns a copy of `value` with long texts and lists cut short, so that an entry stays small whatever it describes.
+local function shortened(value, depth)
+    if type(value) == "string" then
+        local cut = utf8.len(value) and utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
+        return cut and cut <= #value and value:sub(1, cut - 1) .. "…" or value
+    end
+    if type(value) ~= "table" then return value end
+    if depth > DEPTH_MAX then return "…" end
+    local copy, count = {}, 0
+    for key, member in pairs(value) do
+        count = count + 1
+        copy[key] = count <= ITEMS_MAX and shortened(member, depth + 1) or "…"
+        if count > ITEMS_MAX then break end
+    end
+    return copy
+end
+
+--- Returns the part of a key that orders the entries, newest first.
+local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX - time, NUMBER_MAX - number) end
+
+--- Records a change by the current user. Below feature level 3, it does nothing.
+---@param tx Tx
+---@param kind string One of KINDS.
+---@param action string A past participle, such as "created", "changed" or "removed".
+---@param subject string The ID or name of what was changed.
+---@param details? table Values by name, where a changed value is `{ from =, to = }`. Every manager can read them and
+--- nothing erases them, so they must hold no secret and no customer's personal data.
+function M.record(tx, kind, action, subject, details)
+    assert(IS_KIND[kind], "unknown kind of audit entry")
+    if tx.feature_level < 3 then return end
+    local number, prefix = (tx:get(COUNT) or 0) + 1, PREFIX .. kind .. ":"
+    tx:set(COUNT, number)
+    tx:set(prefix .. position_of(tx.now, number), { number = number, time = tx.now, user = tx.user.name, kind = kind,
+        action = action, subject = shortened(subject), details = details and next(details) and shortened(details, 0) })
+    local oldest = number > M.ENTRIES_MAX and tx:key_at(prefix, M.ENTRIES_MAX + 1)
+    if oldest then tx:set(oldest, nil) end
+end
+
+--- Returns one page of entries, newest first, and the cursor of the next page if there is one.
+---@param tx Tx
+---@param query { kind?: string, from?: integer, to?: integer, after?: string, limit: integer } `from` is inclusive and
+--- `to` is exclusive. `after` is a cursor.
+---@return AuditEntry[] entries
+---@return string? cursor
+function M.page(tx, query)
+    local function before(time) return position_of(math.max(0, math.min(time, TIME_MAX)), 0) end
+    local first, last = query.after or "", query.from and before(query.from)
+    if query.to and before(query.to) > first then first = before(query.to) end
+    local positions, keys = {}, {}
+    for _, kind in ipairs(query.kind and { query.kind } or M.KINDS) do
+        local prefix = PREFIX .. kind .. ":"
+        for _, key in ipairs(tx:keys(prefix, prefix .. first, query.limit + 1)) do
+            local position = key:sub(#prefix + 1)
+            if last and position > last then break end
+            positions[#positions + 1], keys[position] = position, key
+        end
+    end
+    table.sort(positions)
+    local entries = json.list {}
+    for i = 1, math.min(#positions, query.limit) do entries[i] = tx:get(keys[positions[i]]) end
+    return entries, #positions > query.limit and positions[query.limit] or nil
+end
+
+return M

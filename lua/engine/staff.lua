@@ -1,0 +1,45 @@
+--- Staff roles, for the checks that depend on a request's arguments. The node itself checks whether a role may run a
+--- command at all (src/command/permission.h).
+local M = {}
+
+--- The roles in ascending order. Each may do everything that the ones before it may.
+M.ROLES = { "door", "cashier", "manager" }
+
+local RANKS = { door = 1, cashier = 2, manager = 3, none = 4 }
+local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
+--- The lowest role that may use a route that declares only an access level.
+local DEFAULT_ROLES = { public = "door", guest = "door", client = "cashier", operator = "manager", admin = "none" }
+
+--- Returns true if a user has at least the staff role `role`. Operators and admins without a role have every role.
+---@param user User
+---@param role "door"|"cashier"|"manager"
+---@return boolean
+function M.has_role(user, role)
+    if user.staff_role then return RANKS[user.staff_role] >= RANKS[role] end
+    return LEVELS[user.access] >= LEVELS.operator
+end
+
+--- Rejects the request with NOPERM unless the user has at least the staff role `role`.
+---@param tx Tx
+---@param role "door"|"cashier"|"manager"
+---@param what string What needs the role, such as "--override".
+function M.require_role(tx, role, what)
+    if M.has_role(tx.user, role) then return end
+    deny { code = "NOPERM", message = ("%s needs the staff role `%s` or access `operator`"):format(what, role) }
+end
+
+--- Returns the lowest role that may use a plugin's route, or "none".
+---@param route { access: string, staff_role?: string }
+---@return string
+function M.role_for(route) return route.staff_role or DEFAULT_ROLES[route.access] end
+
+--- Returns true if a user may use a plugin's route.
+---@param user User
+---@param route { access: string, staff_role?: string }
+---@return boolean
+function M.may_use(user, route)
+    if user.staff_role then return RANKS[user.staff_role] >= RANKS[M.role_for(route)] end
+    return LEVELS[user.access] >= LEVELS[route.access]
+end
+
+return M
