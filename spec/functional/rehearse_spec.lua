@@ -98,20 +98,17 @@ describe("policy rehearse", function()
         c:ready()
     end)
 
-    it("counts rejections from before the newest snapshot instead of guessing", function()
+    it("still covers the same requests after backups", function()
         local before = process.wait_for("all nodes respond", 30, function()
             local one = rehearse(1, policy(3, 500)) -- The restarted node may not be reachable yet.
             return one.nodes_missing == 0 and one
         end)
-        for i = 1, 3 do c:must(i, "snapshot") end
+        c:must(1, "backup", "first")
         c:must(1, "book", "1", "eve", "B9")
-        local report = process.wait_for("the log starts after the snapshot", 30, function()
-            local one = rehearse(1, policy(3, 500))
-            return one.not_rebuilt > 0 and one.nodes_missing == 0 and one,
-                ("requests %d, not rebuilt %d"):format(one.requests, one.not_rebuilt)
-        end)
-        assert.equal(before.granted_now.count, report.not_rebuilt + report.granted_now.count)
-        assert.truthy(report.from_index > before.from_index)
+        c:must(1, "backup", "second")
+        local report = rehearse(1, policy(3, 500))
+        assert.same({ before.requests + 1, before.from_index, 0 },
+            { report.requests, report.from_index, report.not_rebuilt })
     end)
 
     it("counts a request as rejected if the candidate policy lacks its command", function()

@@ -94,6 +94,9 @@ struct cluster_options {
     /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
      * snapshot, whichever is larger. */
     uint64_t snapshot_bytes;
+    /* How long requests can be replayed, or 0 for only those after the newest snapshot. */
+    uint64_t replay_window_ms;
+    uint64_t replay_bytes; /* See cluster_replay_bytes(). 0 selects the default. */
     /* Passed to struct journal_options. 0 selects the default. */
     uint64_t segment_bytes, reserve_bytes;
     /* Called once a second to fill in profile_hash, build_hash, files, files_max, policy_state and
@@ -249,6 +252,8 @@ uint64_t cluster_first(const struct cluster *c);
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
 /* Returns the size of the newest snapshot. */
 uint64_t cluster_snapshot_bytes(const struct cluster *c);
+/* Returns the most log that is kept before the newest snapshot so that requests can be replayed. */
+uint64_t cluster_replay_bytes(const struct cluster *c);
 /* Returns the wall clock time of the last complete backup from this node, or 0 if there has been
  * none since startup. */
 uint64_t cluster_backup_ms(const struct cluster *c);

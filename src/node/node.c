@@ -482,6 +482,8 @@ static int start_cluster(struct node *n, struct error *e)
         .found = n->o->found,
         .version = version_number(n->o->version),
         .snapshot_bytes = config->snapshot_bytes,
+        .replay_window_ms = config->replay_window_ms,
+        .replay_bytes = config->replay_bytes,
         .arg = n->service,
     };
     service_cluster_events(&co.on);

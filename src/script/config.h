@@ -114,7 +114,8 @@ struct config {
     size_t plugins_count;
     uint64_t election_timeout_ms;
     uint64_t snapshot_bytes; /* 0 if the threshold follows the size of the last snapshot. */
-    uint64_t keep_ended_ms;  /* 0 for the default. */
+    uint64_t replay_window_ms, replay_bytes; /* `replay_bytes` is 0 for the default. */
+    uint64_t keep_ended_ms;                  /* 0 for the default. */
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json;     /* The profile in long form, without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */

@@ -91,6 +91,8 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "scripts", STRINGS, scripts) },
     { FIELD(config, "election_timeout_ms", U64, election_timeout_ms) },
     { FIELD(config, "snapshot_bytes", U64, snapshot_bytes) },
+    { FIELD(config, "replay_window", U64, replay_window_ms) },
+    { FIELD(config, "replay_bytes", U64, replay_bytes) },
     { FIELD(config, "keep_ended", U64, keep_ended_ms) },
     { FIELD(config, "script_memory_bytes", U64, script_memory_bytes) },
     { FIELD(config, "script_instructions", U64, script_instructions) },

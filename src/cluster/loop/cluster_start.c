@@ -173,6 +173,9 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
     if (rv == 0) {
         rv = load_log(c, &rec, e);
     }
+    if (rv == 0) {
+        replay_window_open(c, &rec);
+    }
     if (rv == 0 && rec.cut_bytes > 0) {
         log_info("discarded an incomplete write of %llu bytes at the end of the log",
                  (unsigned long long)rec.cut_bytes);

@@ -1,4 +1,4 @@
-/* Copies committed entries and loads the newest snapshot, so that past requests can be replayed. */
+/* Copies committed entries and reads snapshots, so that past requests can be replayed. */
 #include "cluster/recovery/replay.h"
 
 #include <raft.h>
@@ -6,12 +6,12 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "cluster/core/core.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
-void cluster_replay_begin(const struct cluster *c, struct cluster_replay *out)
+void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
 {
-    *out = (struct cluster_replay){ .snapshot_index = c->log.snapshot_index,
-                                    .snapshot_term = c->log.snapshot_term,
-                                    .commit = c->applied };
+    struct snapshot_id id = replay_window_find(c, index);
+    *out = (struct cluster_replay){ id.index, id.term, c->applied };
 }
 
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
@@ -114,4 +114,79 @@ void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, clu
     s->job.background = true;
     c->jobs++;
     c->env->ops->job(c->env, &s->job);
+}
+
+/* ---- Reading the snapshot for a client ------------------------------------------------------- */
+
+#define PART_BYTES (64 * 1024)
+
+struct replay_reader {
+    struct env_job job;
+    struct cluster *c; /* Set while a read is pending. */
+    struct cluster_replay from;
+    struct journal_snapshot_reader *file;
+    replay_reader_cb cb;
+    void *arg;
+    bool freed;
+    struct error error;
+    size_t len;
+    char part[PART_BYTES];
+};
+
+struct replay_reader *replay_reader_new(const struct cluster_replay *r)
+{
+    struct replay_reader *reader = mem_must_alloc(sizeof *reader);
+    *reader = (struct replay_reader){ .from = *r };
+    return reader;
+}
+
+void replay_reader_free(struct replay_reader *r)
+{
+    if (r != NULL && r->c != NULL) {
+        r->freed = true;
+    } else if (r != NULL) {
+        journal_snapshot_close(r->file);
+        mem_free(r);
+    }
+}
+
+/* Reads one part of the snapshot on a worker thread, and opens the file first if necessary. */
+static void read_part(struct env_job *job)
+{
+    struct replay_reader *r = job->arg;
+    struct buf meta = BUF_INIT;
+    uint64_t total;
+    if (r->file == NULL) {
+        (void)journal_snapshot_open(r->c->journal, r->from.snapshot_index, r->from.snapshot_term,
+                                    &r->file, &meta, &total, &r->error);
+        buf_free(&meta);
+    }
+    if (r->error.code != 0 ||
+        journal_snapshot_read(r->file, r->part, PART_BYTES, &r->len, &r->error) != 0) {
+        r->len = 0;
+    }
+}
+
+/* Passes the part that was read to the callback. */
+static void on_part_read(struct env_job *job)
+{
+    struct replay_reader *r = job->arg;
+    struct cluster *c = r->c;
+    c->jobs--;
+    r->cb(r->arg, span_make(r->part, r->len), &r->error);
+    r->c = NULL;
+    if (r->freed) {
+        replay_reader_free(r);
+    }
+    cluster_wake(c);
+}
+
+void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg)
+{
+    r->c = c;
+    r->cb = cb;
+    r->arg = arg;
+    r->job = (struct env_job){ .run = read_part, .done = on_part_read, .arg = r };
+    c->jobs++;
+    c->env->ops->job(c->env, &r->job);
 }

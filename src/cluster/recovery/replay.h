@@ -1,5 +1,5 @@
-/* Gives access to the newest snapshot and the committed entries after it, so that past requests can
- * be replayed against another policy.
+/* Gives access to the snapshots of the replay window and the committed entries after them, so that
+ * past requests can be replayed.
  *
  * These functions change nothing and do not block the event loop. Entries are copied in slices, and
  * the snapshot is loaded on a background thread. */
@@ -13,7 +13,9 @@ struct cluster_replay {
     uint64_t snapshot_index, snapshot_term;
     uint64_t commit;
 };
-void cluster_replay_begin(const struct cluster *c, struct cluster_replay *out);
+/* Selects the newest snapshot at or before `index`, or else the oldest one. Pass 0 to replay the
+ * whole window, and UINT64_MAX to reach the current state quickly. */
+void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out);
 
 /* Appends about `bytes` bytes of committed commands after index *at to `out`, and advances *at.
  * Each command is written as a varint index and a length-prefixed entry. Returns 0, ERR_NOMEM, or
@@ -28,5 +30,16 @@ typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
                                   const struct error *e);
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg);
+
+/* Reads the selected snapshot in parts, which store_load_feed() accepts. */
+struct replay_reader;
+/* Receives one part on the event loop, never from inside a call. `bytes` is empty at the end and
+ * after an error, and is valid only during the call. e->code is 0 unless the read failed. */
+typedef void (*replay_reader_cb)(void *arg, struct span bytes, const struct error *e);
+struct replay_reader *replay_reader_new(const struct cluster_replay *r);
+/* Reads the next part and calls `cb` exactly once. Wait for it before calling this again. */
+void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg);
+/* Frees the reader, which may be NULL, as soon as no read is pending. */
+void replay_reader_free(struct replay_reader *r);
 
 #endif

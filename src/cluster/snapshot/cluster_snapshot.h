@@ -27,6 +27,17 @@ void snapshot_state_close(struct cluster *c);
 /* Loads a snapshot into c->store and c->conf at startup. The call blocks. */
 int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct error *e);
 
+/* ---- Older snapshots from which requests can be replayed (replay_window.c) ------------------- */
+
+/* Chooses the older snapshots to keep at startup, after the log has been loaded. */
+void replay_window_open(struct cluster *c, const struct journal_recovery *rec);
+/* Chooses the older snapshots to keep when a new snapshot of entry `index` begins. */
+void replay_window_advance(struct cluster *c, uint64_t index);
+/* Returns whether a whole window has passed since the last snapshot. */
+bool replay_window_wants_snapshot(const struct cluster *c);
+/* Returns the newest usable snapshot at or before `index`, or else the oldest usable one. */
+struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
+
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
 
 /* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes. */

@@ -22,6 +22,11 @@ struct snapshot_state {
     uint64_t rewrite_retry_ms; /* Earliest time to rewrite the unreadable snapshot. */
     uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */
 
+    /* replay_window.c */
+    struct snapshot_id older[JOURNAL_OLDER_SNAPSHOTS]; /* Oldest first. */
+    size_t older_count;
+    uint64_t began_ms; /* Monotonic time at which the last snapshot or the node started. */
+
     /* snapshot_receive.c */
     struct snapshot_receiving *receiving;
     struct raft_snapshot_metadata install_meta;

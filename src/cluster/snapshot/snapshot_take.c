@@ -90,7 +90,7 @@ static void taking_free(struct snapshot_taking *s)
 
 /* Returns the last log index to remove after a snapshot at `index`. The entries that remain before
  * `index` total about an eighth of the log size that triggers a snapshot. The entry at `index`
- * always remains. */
+ * always remains, and so does the replay window. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
@@ -104,6 +104,10 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
             break;
         }
         at--;
+    }
+    const struct snapshot_state *state = c->snapshot_state;
+    if (state->older_count > 0 && state->older[0].index < at) {
+        return state->older[0].index;
     }
     return at - 1;
 }
@@ -270,6 +274,7 @@ static int begin_snapshot(struct cluster *c)
         taking_free(s);
         return ERR_NOMEM;
     }
+    replay_window_advance(c, s->index);
     s->writer = journal_snapshot_create(c->journal, s->index, s->term,
                                         span_make((char *)s->meta.data, s->meta.len));
     if (s->writer == NULL) {
@@ -337,7 +342,8 @@ void snapshot_run(struct cluster *c)
         trigger *= 4;
     }
     bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
-    bool due = bytes_since_snapshot(c) >= trigger && now_ms(c) >= state->auto_retry_ms;
+    bool outdated = bytes_since_snapshot(c) >= trigger || replay_window_wants_snapshot(c);
+    bool due = outdated && now_ms(c) >= state->auto_retry_ms;
     bool wanted = state->waiters != NULL || due || rewrite;
     if (!wanted || state->taking != NULL) {
         return;

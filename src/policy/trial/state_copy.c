@@ -22,8 +22,7 @@ void state_copy_close(struct state_copy *c)
     store_free(c->store);
 }
 
-/* Loads the copy's newest policy and plugins, unless they are already loaded. */
-static int load_policy(struct state_copy *c, struct error *e)
+int state_copy_load_policy(struct state_copy *c, struct error *e)
 {
     struct policy_record newest;
     bool exhausted = policy_exhausted(c->policy);
@@ -51,6 +50,8 @@ static void put_statuses(const struct description *d)
     }
 }
 
+/* Appends one changed seat or area to the description. Consecutive places with the same old and
+ * new status form one group. */
 static void put_change(void *arg, const struct change *change)
 {
     struct description *d = arg;
@@ -79,12 +80,14 @@ static void put_change(void *arg, const struct change *change)
 
 /* ---- Running a command ---- */
 
+/* The callback of policy_expire(). A copy has no log and no time limit, so it always continues. */
 static bool keep_expiring(void *arg, const char *command, struct span effects)
 {
     (void)arg, (void)command, (void)effects;
     return true;
 }
 
+/* Expires all holds that are due at `now_ms`, in log entries of their own. */
 static void expire_holds(struct state_copy *c, uint64_t now_ms)
 {
     size_t expired;
@@ -118,6 +121,7 @@ static bool repeat_result(struct state_copy *c, const struct policy_user *user, 
     return true;
 }
 
+/* Stores the current call's outcome under its request ID, so that a repetition gets it too. */
 static void store_call_result(struct state_copy *c, const struct policy_user *user)
 {
     struct policy_response *a = &c->response;
@@ -135,6 +139,7 @@ static void store_call_result(struct state_copy *c, const struct policy_user *us
     }
 }
 
+/* Runs the current call as a log entry of its own, and describes the seats that it changed. */
 static void run_write(struct state_copy *c, const struct policy_user *user, uint64_t now_ms)
 {
     uint64_t index = store_index(c->store) + 1;
@@ -164,7 +169,7 @@ void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
     buf_clear(&c->changes);
     c->wrote = false;
     error_clear(&a->error);
-    a->code = load_policy(c, &a->error);
+    a->code = state_copy_load_policy(c, &a->error);
     a->code = a->code != 0 ? a->code : call_parse(c->registry, argc, argv, &c->call, &a->error);
     if (a->code != 0) {
         return;

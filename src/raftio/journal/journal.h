@@ -51,6 +51,12 @@ struct journal_identity {
     char address[256];
 };
 
+struct snapshot_id {
+    uint64_t index, term; /* Of the last entry that the snapshot covers. */
+};
+#define JOURNAL_OLDER_SNAPSHOTS  2 /* The most snapshots that journal_keep_snapshots() accepts. */
+#define JOURNAL_SNAPSHOTS_LISTED 8
+
 /* The state that journal_open() recovered from disk. The journal owns the entries and their data
  * until journal_release_recovery(). */
 struct journal_recovery {
@@ -58,7 +64,10 @@ struct journal_recovery {
     bool fresh; /* The data directory was newly created. */
     uint64_t term, vote;
     uint64_t snapshot_index, snapshot_term; /* The newest snapshot, or 0 if none. */
-    uint64_t first_index;                   /* Log index of entries[0]. */
+    /* The snapshot files in no particular order, unverified. Any further ones are omitted. */
+    struct snapshot_id snapshots[JOURNAL_SNAPSHOTS_LISTED];
+    size_t snapshots_count;
+    uint64_t first_index; /* Log index of entries[0]. */
     struct journal_entry *entries;
     size_t entries_count;
     uint64_t cut_bytes; /* Size of the torn write that was dropped from the end of the log. */
@@ -133,6 +142,9 @@ void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, jo
                             void *arg);
 /* Syncs and renames the file, deletes all but the two newest snapshots, calls cb and frees w. */
 void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg);
+/* Protects `count` snapshots from deletion when later snapshots are created and finished. It
+ * replaces the previous list. */
+void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count);
 /* Deletes the partial file and frees w. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w);
 

@@ -284,6 +284,7 @@ struct journal {
 
     unsigned snapshots; /* Number of snapshot writers that have not been freed yet. */
     uint64_t snapshot_counter;
+    uint64_t kept_snapshots[JOURNAL_OLDER_SNAPSHOTS]; /* Their indexes, or 0 in unused slots. */
     struct log_limit snapshot_log;
 
     int failed; /* The error code passed to the fatal callback, or 0. */

@@ -29,6 +29,7 @@ struct dry_run {
     size_t argc;
 };
 
+/* Runs `run` on a background thread, and then `done` on the event loop. */
 static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
                       void (*done)(struct env_job *job))
 {
@@ -38,6 +39,7 @@ static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
 
 /* ---- Freeing ---- */
 
+/* Frees the copy of the state. It runs in the background, because that takes milliseconds. */
 static void close_copy(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -46,6 +48,7 @@ static void close_copy(struct env_job *job)
     buf_free(&d->words);
 }
 
+/* Frees a dry run whose copy has been closed, so that the node can serve another. */
 static void free_closed(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -54,6 +57,7 @@ static void free_closed(struct env_job *job)
     mem_free(d);
 }
 
+/* Frees a dry run that has no operation in progress. */
 static void dry_run_free(struct dry_run *d)
 {
     if (d->s->halting) { /* The event loop may not run another job. */
@@ -65,6 +69,7 @@ static void dry_run_free(struct dry_run *d)
     }
 }
 
+/* The __gc metamethod of a copy. It frees the dry run now, or after its current operation. */
 static int collect_copy(lua_State *L)
 {
     struct dry_run *d = *(struct dry_run **)lua_touserdata(L, 1);
@@ -76,6 +81,7 @@ static int collect_copy(lua_State *L)
     return 0;
 }
 
+/* Wakes the task that waits for the operation, and frees the dry run if it was abandoned. */
 static void finish_operation(struct dry_run *d)
 {
     struct await *a = d->await;
@@ -90,6 +96,7 @@ static void on_job_done(struct env_job *job) { finish_operation(job->arg); }
 
 /* ---- Making the copy ---- */
 
+/* Applies the copied log to the snapshot's state and opens a policy VM, on a background thread. */
 static void apply_entries(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -109,6 +116,7 @@ static void apply_entries(struct env_job *job)
     a->code = a->code != 0 ? a->code : state_copy_open(&d->copy, &d->options, &a->error);
 }
 
+/* Starts applying the log to the loaded snapshot, or ends the operation with the error. */
 static void on_snapshot_loaded(void *arg, int status, struct store *store, const struct error *e)
 {
     struct dry_run *d = arg;
@@ -123,11 +131,12 @@ static void on_snapshot_loaded(void *arg, int status, struct store *store, const
     finish_operation(d);
 }
 
+/* Starts or restarts copying the log from the newest snapshot on. */
 static void begin_copying(struct dry_run *d)
 {
     d->attempts++;
     buf_clear(&d->entries);
-    cluster_replay_begin(d->s->cluster, &d->from);
+    cluster_replay_begin(d->s->cluster, UINT64_MAX, &d->from);
     d->at = d->from.snapshot_index;
 }
 
@@ -208,6 +217,7 @@ int dry_run_copy_state(lua_State *L)
 
 /* ---- Running a command ---- */
 
+/* Runs the script's command on the copy and encodes its outcome, on a background thread. */
 static void run_command(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -231,6 +241,7 @@ static void run_command(struct env_job *job)
     }
 }
 
+/* Continuation that returns the command's outcome, or nil, message, code, hint. */
 static int return_outcome(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -305,6 +305,8 @@ int script_push_node(lua_State *L)
     lua_getfield(L, -1, "distance");
     lua_setfield(L, -3, "distance");
     lua_pop(L, 1);
+    node_push_replay(L);
+    lua_setfield(L, -2, "replay");
     script_add_node_member(L);
     feed_open_lib(L);
     push_runtime(L, "require_builtin");

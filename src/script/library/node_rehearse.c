@@ -252,12 +252,12 @@ static void on_state(void *arg, int status, struct store *store, const struct er
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Starts or restarts copying the log from the newest snapshot on. */
+/* Starts or restarts copying the log from the start of the replay window. */
 static void begin_run(struct run *r)
 {
     r->attempts++;
     buf_clear(&r->entries);
-    cluster_replay_begin(r->c, &r->from);
+    cluster_replay_begin(r->c, 0, &r->from);
     r->at = r->from.snapshot_index;
     r->env->ops->timer_start(r->slice, 0);
 }

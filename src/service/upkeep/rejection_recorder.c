@@ -1,7 +1,7 @@
 /* Records rejected requests on disk and collects them from all nodes for policy rehearsals.
  *
  * Records are buffered. After one second or 64 KiB, a background job appends them to DIR/refused. A
- * full file is renamed to refused.1, replacing the previous one, so about twice REFUSALS_FILE_BYTES
+ * full file is renamed to refused.1, replacing the previous one, so about twice `file_bytes`
  * is kept. A collection flushes and reads the local files and asks every other member for theirs.
  *
  * Jobs run one at a time and in order, so a read sees all earlier writes. Only one collection runs
@@ -26,6 +26,7 @@
 #define FLUSH_MS           1000
 #define FLUSH_LEN          (64 * 1024)
 #define COLLECT_TIMEOUT_MS 2000
+#define FILE_BYTES_MAX     (16ull * 1024 * 1024) /* Both files must fit into one frame. */
 #define PATH_LEN           4200
 
 /* A request for this node's records, from the local collection or from a peer. */
@@ -47,6 +48,7 @@ struct recorder {
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
     bool busy, reading;
+    uint64_t file_bytes; /* The size at which a file is full. */
     struct buf bytes;
     int status;
     struct error error;
@@ -97,6 +99,7 @@ struct recorder *recorder_new(struct service *s, struct env *env, const char *di
     if (r != NULL) {
         r->service = s;
         r->env = env;
+        r->file_bytes = REFUSALS_FILE_BYTES;
         r->dir = mem_strndup(dir, strlen(dir));
         r->timer = env->ops->timer_new(env, on_timer, r);
         r->deadline = env->ops->timer_new(env, on_deadline, r);
@@ -178,7 +181,7 @@ static int append_records(struct recorder *r, const char *path)
     (void)snprintf(old, sizeof old, "%s.1", path);
     int rc = ops->file_open(r->env, path, ENV_WRITE | ENV_CREATE, &f, &r->error);
     rc = rc != 0 ? rc : ops->file_size(f, &size, &r->error);
-    if (rc == 0 && size > REFUSALS_FILE_BYTES) {
+    if (rc == 0 && size > r->file_bytes) {
         ops->file_close(f);
         size = 0;
         rc = ops->rename(r->env, path, old, &r->error);
@@ -207,7 +210,7 @@ static void read_records(struct recorder *r, const char *path)
     if (ops->file_open(r->env, path, ENV_READ, &f, &r->error) != 0) {
         return; /* The file does not exist yet. */
     }
-    if (ops->file_size(f, &size, &r->error) == 0 && size <= 2 * REFUSALS_FILE_BYTES &&
+    if (ops->file_size(f, &size, &r->error) == 0 && size <= 2 * FILE_BYTES_MAX &&
         buf_reserve(&r->bytes, (size_t)size) &&
         ops->file_read(f, 0, r->bytes.data + r->bytes.len, (size_t)size, &got, &r->error) == 0) {
         r->bytes.len += got;
@@ -297,6 +300,11 @@ static void start_job(struct recorder *r)
     } else {
         r->serving = r->requests;
         r->requests = NULL;
+    }
+    if (r->service->cluster != NULL) { /* A larger replay window also keeps more rejections. */
+        uint64_t share = cluster_replay_bytes(r->service->cluster) / 8;
+        share = share < FILE_BYTES_MAX ? share : FILE_BYTES_MAX;
+        r->file_bytes = share > REFUSALS_FILE_BYTES ? share : REFUSALS_FILE_BYTES;
     }
     r->busy = true;
     r->job = (struct env_job){ .run = run_job, .done = end_job, .arg = r };

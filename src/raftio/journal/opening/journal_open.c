@@ -81,6 +81,9 @@ static void classify_file(void *arg, const char *name)
         if (o->inspection != NULL && !inspect_add_snapshot(o, a, b)) {
             o->no_memory = true;
         }
+        if (r->snapshots_count < JOURNAL_SNAPSHOTS_LISTED) {
+            r->snapshots[r->snapshots_count++] = (struct snapshot_id){ a, b };
+        }
         if (a > r->snapshot_index || (a == r->snapshot_index && b > r->snapshot_term)) {
             r->snapshot_index = a;
             r->snapshot_term = b;

@@ -39,6 +39,7 @@ struct journal_snapshot_writer {
     struct snapshot_header header;
     struct buf meta, out;
     char *part, *path;
+    uint64_t kept[JOURNAL_OLDER_SNAPSHOTS]; /* The worker's copy of the journal's list. */
     /* These fields belong to the job while it runs. */
     struct env_file *file;
     uint64_t at;
@@ -121,10 +122,11 @@ static void find_snapshot(void *arg, const char *name)
     }
 }
 
-/* Deletes all but the newest SNAPSHOTS_KEPT snapshots. A failure only wastes space, and the next
- * snapshot tries again. */
-static void remove_old_snapshots(struct journal *j)
+/* Deletes all but the newest SNAPSHOTS_KEPT snapshots and those in w->kept. A failure only wastes
+ * space, and the next snapshot tries again. */
+static void remove_old_snapshots(const struct journal_snapshot_writer *w)
 {
+    struct journal *j = w->j;
     struct found_snapshots f = { .n = 0 };
     struct error e = { 0 };
     if (j->env->ops->list_dir(j->env, j->dir, find_snapshot, &f, &e) != 0) {
@@ -136,7 +138,11 @@ static void remove_old_snapshots(struct journal *j)
         for (size_t k = 0; k < f.n; k++) {
             newer += f.index[k] > f.index[i] || (f.index[k] == f.index[i] && f.term[k] > f.term[i]);
         }
-        char *path = newer < SNAPSHOTS_KEPT ? NULL : snapshot_path(j->dir, f.index[i], f.term[i]);
+        bool keep = newer < SNAPSHOTS_KEPT;
+        for (size_t k = 0; k < JOURNAL_OLDER_SNAPSHOTS; k++) {
+            keep = keep || w->kept[k] == f.index[i];
+        }
+        char *path = keep ? NULL : snapshot_path(j->dir, f.index[i], f.term[i]);
         if (path != NULL && j->env->ops->remove(j->env, path, &e) != 0) {
             log_warn("cannot delete an old snapshot: %s", e.message);
         }
@@ -164,7 +170,7 @@ static int finish_file(struct journal_snapshot_writer *w, struct error *e)
         rc = ops->sync_dir(w->j->env, w->j->dir, e);
     }
     if (rc == 0) {
-        remove_old_snapshots(w->j);
+        remove_old_snapshots(w);
     }
     return rc;
 }
@@ -304,6 +310,7 @@ struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint6
         return NULL;
     }
     w->j = j;
+    memcpy(w->kept, j->kept_snapshots, sizeof w->kept);
     w->header = (struct snapshot_header){ index, term, (uint32_t)meta.len };
     buf_put(&w->meta, meta.data, meta.len);
     if (w->meta.failed) {
@@ -337,6 +344,13 @@ void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, v
     w->finish_cb = cb;
     w->finish_arg = arg;
     writer_pump(w);
+}
+
+void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count)
+{
+    for (size_t i = 0; i < JOURNAL_OLDER_SNAPSHOTS; i++) {
+        j->kept_snapshots[i] = i < count ? ids[i].index : 0;
+    }
 }
 
 void journal_snapshot_abandon(struct journal_snapshot_writer *w)

@@ -1,0 +1,129 @@
+/* Keeps older snapshots, and the log after them, so that recent requests can still be replayed
+ * after a new snapshot has been written.
+ *
+ * Two older snapshots are enough, however often backups are taken. The first precedes the whole
+ * window, and the second takes its place once it is old enough itself. Index 0 stands for the empty
+ * state of a new cluster, which needs no file. */
+#include <raft.h>
+#include <stdlib.h>
+
+#include "cluster/snapshot/cluster_snapshot.h"
+#include "cluster/snapshot/snapshot_state.h"
+#include "store/effects/effect.h"
+
+#define DEFAULT_BYTES (32ull * 1024 * 1024)
+
+uint64_t cluster_replay_bytes(const struct cluster *c)
+{
+    if (c->o.replay_bytes != 0) {
+        return c->o.replay_bytes;
+    }
+    return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 2 : DEFAULT_BYTES;
+}
+
+/* Returns whether the log continues directly after a snapshot. */
+static bool log_follows(const struct cluster *c, struct snapshot_id id)
+{
+    const struct log_entry *e = log_cache_get(&c->log, id.index);
+    return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
+}
+
+/* Returns the lowest index after which the log up to `last` fits into the window's size limit. */
+static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
+{
+    uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
+    for (const struct log_entry *e; (e = log_cache_get(&c->log, last)) != NULL; last--) {
+        bytes += e->len;
+        if (bytes > bytes_max) {
+            break;
+        }
+    }
+    return last;
+}
+
+/* Returns whether every request up to log entry `index` is older than the window. */
+static bool precedes_window(const struct cluster *c, uint64_t index)
+{
+    for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+        struct reader r;
+        struct entry_head head;
+        struct error ignored;
+        if (e->type == RAFT_COMMAND && entry_open(&r, e->data, e->len, &head, &ignored) == 0) {
+            return head.time_ms + c->o.replay_window_ms < c->env->ops->wall_ms(c->env);
+        }
+    }
+    return true;
+}
+
+static int compare_indexes(const void *a, const void *b)
+{
+    const struct snapshot_id *x = a, *y = b;
+    return x->index < y->index ? -1 : x->index > y->index;
+}
+
+/* Chooses which of `count` snapshots to keep beside the one at index `newest`, and protects their
+ * files from deletion. It sorts `ids`. */
+static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t count,
+                             uint64_t newest)
+{
+    struct snapshot_state *state = c->snapshot_state;
+    state->older_count = 0;
+    if (c->o.replay_window_ms != 0 && !precedes_window(c, newest)) {
+        uint64_t lowest = lowest_index_that_fits(c, newest);
+        qsort(ids, count, sizeof *ids, compare_indexes);
+        for (size_t i = 0; i < count && ids[i].index < newest; i++) {
+            if (ids[i].index < lowest || !log_follows(c, ids[i]) ||
+                (i > 0 && ids[i].index == ids[i - 1].index)) {
+                continue;
+            }
+            if (precedes_window(c, ids[i].index)) {
+                state->older_count = 0; /* This snapshot makes the earlier ones unnecessary. */
+            }
+            if (state->older_count < JOURNAL_OLDER_SNAPSHOTS) {
+                state->older[state->older_count++] = ids[i];
+            }
+        }
+    }
+    journal_keep_snapshots(c->journal, state->older, state->older_count);
+}
+
+void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
+{
+    struct snapshot_id ids[JOURNAL_SNAPSHOTS_LISTED + 1] = { { 0, 0 } };
+    for (size_t i = 0; i < rec->snapshots_count; i++) {
+        ids[i + 1] = rec->snapshots[i];
+    }
+    choose_snapshots(c, ids, rec->snapshots_count + 1, c->log.snapshot_index);
+    c->snapshot_state->began_ms = now_ms(c);
+}
+
+void replay_window_advance(struct cluster *c, uint64_t index)
+{
+    struct snapshot_state *state = c->snapshot_state;
+    struct snapshot_id ids[JOURNAL_OLDER_SNAPSHOTS + 1] = { { c->log.snapshot_index,
+                                                              c->log.snapshot_term } };
+    for (size_t i = 0; i < state->older_count; i++) {
+        ids[i + 1] = state->older[i];
+    }
+    size_t unusable = snapshot_is_damaged(c) ? 1 : 0;
+    choose_snapshots(c, ids + unusable, state->older_count + 1 - unusable, index);
+    state->began_ms = now_ms(c);
+}
+
+bool replay_window_wants_snapshot(const struct cluster *c)
+{
+    return c->o.replay_window_ms != 0 &&
+           now_ms(c) - c->snapshot_state->began_ms >= c->o.replay_window_ms;
+}
+
+struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index)
+{
+    const struct snapshot_state *state = c->snapshot_state;
+    struct snapshot_id found = { c->log.snapshot_index, c->log.snapshot_term };
+    for (size_t i = state->older_count; i > 0 && found.index > index; i--) {
+        if (log_follows(c, state->older[i - 1])) {
+            found = state->older[i - 1];
+        }
+    }
+    return found;
+}

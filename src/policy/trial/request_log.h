@@ -1,0 +1,51 @@
+/* Iterates over recorded requests in their original order, and rebuilds the state that each saw.
+ *
+ * Accepted requests, and rejected ones with a request ID, come from the log. Other rejections come
+ * from the leaders' files (rejection_record.h). The iterator does no I/O. */
+#ifndef USHER_POLICY_REQUEST_LOG_H
+#define USHER_POLICY_REQUEST_LOG_H
+
+#include "base/error.h"
+#include "store/store.h"
+
+/* One recorded request. Its spans point into the data that request_log_open() received. */
+struct recorded_request {
+    uint64_t index, time_ms;
+    bool logged;     /* It is a transaction of log entry `index`, not a rejection from a file. */
+    uint32_t number; /* Counts from 1 among the logged or the other requests with this index. */
+    int code;        /* 0 if the request was accepted. */
+    /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
+    struct span user, argv, effects;
+    bool rebuilt; /* The store is now in the state that the request saw, with an open group. */
+};
+
+struct request_log_options {
+    /* The state to start from, to which the entries are applied. If NULL, no state is rebuilt. */
+    struct store *store;
+    /* A sequence of varint index and length-prefixed entry. Those that `store` has are skipped. */
+    struct span entries;
+    struct span rejections; /* Records in any order. */
+    /* Called after an entry has been applied, unless it is NULL. This is when a leader would load a
+     * new policy or new plugins. */
+    void (*entry_applied)(void *arg);
+    void *arg;
+};
+
+struct request_log;
+
+/* Returns NULL if memory runs out. The store and the data must outlive the iterator. */
+struct request_log *request_log_open(const struct request_log_options *o);
+/* Moves to the next request and returns true. The caller may evaluate it, but must undo its
+ * effects. Returns false at the end, or with ERR_CORRUPT in `e` if the log does not match the
+ * state. In both cases no group is open. */
+bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e);
+/* Cancels any open group and frees the iterator, which may be NULL. */
+void request_log_close(struct request_log *log);
+
+#define RECORDED_ARGUMENTS_MAX 4096
+/* Decodes a request's arguments and returns their number, or 0 if there are none or they are
+ * malformed. */
+size_t recorded_arguments(const struct recorded_request *r,
+                          struct span out[RECORDED_ARGUMENTS_MAX]);
+
+#endif

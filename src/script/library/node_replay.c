@@ -1,0 +1,158 @@
+/* Gives `policy download` (lua/node/replay_download.lua) the recorded requests and the snapshots of
+ * the replay window. The node only copies bytes, because the debugger runs in the client. */
+#include "base/mem.h"
+#include "cluster/recovery/replay.h"
+#include "policy/policy.h"
+#include "script/library/library.h"
+#include "script/tasks/task.h"
+
+#define READER_TYPE "usher.script.snapshot_reader"
+#define SLICE_BYTES (64 * 1024)
+
+/* Creates the state in which the current task waits. Raises an error if memory runs out. */
+static struct await *new_await(lua_State *L)
+{
+    struct await *a = await_new(task_current(L));
+    if (a == NULL) {
+        luaL_error(L, "out of memory");
+    }
+    return a;
+}
+
+/* Continuation that returns the await's bytes and its number, or nil, message, code, hint. The
+ * await stays with the task until the string exists, so an error cannot leak it. */
+static int return_bytes(lua_State *L, int status, lua_KContext context)
+{
+    struct task *t = task_current(L);
+    struct await *a = t->await;
+    (void)status, (void)context;
+    if (a->code == 0 && a->json.failed) {
+        a->code = error_set(&a->error, ERR_NOMEM, "out of memory");
+    }
+    if (a->code != 0) {
+        return await_error(L, await_end(L));
+    }
+    lua_pushlstring(L, (const char *)a->json.data, a->json.len);
+    lua_pushinteger(L, (lua_Integer)a->number);
+    t->await = NULL;
+    await_free(a);
+    return 2;
+}
+
+/* Implements replay.window(index). It returns `start`, the index of the snapshot from which the
+ * entries after `index` are replayed, `commit`, and the venue's time zone as `zone`. */
+static int replay_window(lua_State *L)
+{
+    const struct policy *rules = script_vm(L)->scripts->rules;
+    struct cluster_replay from;
+    cluster_replay_begin(script_cluster(L), (uint64_t)luaL_checkinteger(L, 1), &from);
+    lua_newtable(L);
+    script_set_integer(L, "start", from.snapshot_index);
+    script_set_integer(L, "commit", from.commit);
+    lua_pushstring(L, rules != NULL ? policy_venue_zone(rules) : NULL);
+    lua_setfield(L, -2, "zone");
+    return 1;
+}
+
+/* Implements replay.log(after, last). It returns the next slice of the log and the index of the
+ * slice's last entry, or the error. */
+static int replay_log(lua_State *L)
+{
+    struct cluster *c = script_cluster(L);
+    uint64_t at = (uint64_t)luaL_checkinteger(L, 1), last = (uint64_t)luaL_checkinteger(L, 2);
+    struct cluster_replay from;
+    cluster_replay_begin(c, at, &from);
+    from.commit = last < from.commit ? last : from.commit;
+    struct await *a = new_await(L);
+    int rc = cluster_replay_copy(c, &from, &at, SLICE_BYTES, &a->json);
+    if (rc != 0) {
+        a->code = error_set(&a->error, rc, "the log cannot be copied after entry %llu",
+                            (unsigned long long)at);
+        error_hint(&a->error, "a new snapshot may have replaced it; try again");
+    }
+    a->number = at;
+    a->pending = false;
+    return await_yield(L, a, return_bytes);
+}
+
+/* Resumes the waiting task with the rejections that the nodes have recorded. */
+static void on_rejections(void *arg, struct span records, unsigned missing)
+{
+    struct await *a = arg;
+    buf_put(&a->json, records.data, records.len);
+    a->number = missing;
+    await_ready(a);
+}
+
+/* Implements replay.rejections(). It returns the recorded rejections of all nodes, and the number
+ * of nodes that did not respond. */
+static int replay_rejections(lua_State *L)
+{
+    const struct request_sink *sink = &script_vm(L)->scripts->sink;
+    luaL_argcheck(L, sink->refusals != NULL, 1, "this node does not record rejections");
+    struct await *a = new_await(L);
+    a->pending = true;
+    sink->refusals(sink->service, on_rejections, a);
+    return await_yield(L, a, return_bytes);
+}
+
+/* Resumes the waiting task with a part of the snapshot, or with the error. */
+static void on_part(void *arg, struct span bytes, const struct error *e)
+{
+    struct await *a = arg;
+    a->code = e->code;
+    a->error = *e;
+    buf_put(&a->json, bytes.data, bytes.len);
+    await_ready(a);
+}
+
+/* Implements a call of the object that replay.snapshot() returns. */
+static int read_part(lua_State *L)
+{
+    struct replay_reader *reader = *(struct replay_reader **)luaL_checkudata(L, 1, READER_TYPE);
+    struct cluster *c = script_cluster(L);
+    struct await *a = new_await(L);
+    a->pending = true;
+    replay_reader_next(c, reader, on_part, a);
+    return await_yield(L, a, return_bytes);
+}
+
+/* Closes the snapshot file when its Lua object is closed or collected. */
+static int close_reader(lua_State *L)
+{
+    struct replay_reader **box = lua_touserdata(L, 1);
+    replay_reader_free(*box);
+    *box = NULL;
+    return 0;
+}
+
+/* Implements replay.snapshot(index), for an index that replay.window() has just returned. Each call
+ * of the result returns the next part of the snapshot, "" at its end, or the error. */
+static int replay_snapshot(lua_State *L)
+{
+    static const luaL_Reg methods[] = { { "__call", read_part },
+                                        { "__close", close_reader },
+                                        { "__gc", close_reader },
+                                        { NULL, NULL } };
+    struct cluster_replay from;
+    uint64_t index = (uint64_t)luaL_checkinteger(L, 1);
+    cluster_replay_begin(script_cluster(L), index, &from);
+    from.snapshot_index = index; /* If that snapshot is gone, the first read reports it. */
+    struct replay_reader **box = lua_newuserdatauv(L, sizeof(struct replay_reader *), 0);
+    *box = NULL;
+    luaL_newmetatable(L, READER_TYPE);
+    luaL_setfuncs(L, methods, 0);
+    lua_setmetatable(L, -2);
+    *box = replay_reader_new(&from);
+    return 1;
+}
+
+void node_push_replay(lua_State *L)
+{
+    static const luaL_Reg functions[] = { { "window", replay_window },
+                                          { "log", replay_log },
+                                          { "rejections", replay_rejections },
+                                          { "snapshot", replay_snapshot },
+                                          { NULL, NULL } };
+    luaL_newlib(L, functions);
+}
