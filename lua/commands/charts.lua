@@ -35,6 +35,74 @@ local function chart(tx, req)
     return write.full(stored)
 end
 
+--- Returns the key under which a chart's arrangement is stored. src/net/http/shop/http_shop_layout.c reads it too.
+local function arrangement_key(id) return "\1chart-levels:" .. id end
+
+--- Returns a chart's section names, whether it has coordinates, and its stored levels, if any.
+local function describe_arrangement(tx, id)
+    local sections, seen, rows = json.list {}, {}, tx:chart_plan(id).rows
+    for _, row in ipairs(rows) do
+        if not seen[row.section] then sections[#sections + 1], seen[row.section] = row.section, true end
+    end
+    return { chart = id, sections = sections, levels = tx:get(arrangement_key(id)),
+        coordinates = rows[1] ~= nil and rows[1].seats[1].x ~= nil }
+end
+
+--- Returns whether a decoded JSON value is an array with at least one element.
+local function is_filled_list(value) return type(value) == "table" and value[1] ~= nil end
+
+--- Rejects the request unless `levels` is a list of lists that names each of the sections exactly once.
+local function check_levels(levels, sections)
+    local function reject(message)
+        deny { code = "BADARG", message = "levels: " .. message,
+            hint = "list each section once, for example " .. json.encode { sections } }
+    end
+    local placed = {}
+    for _, name in ipairs(sections) do placed[name] = false end
+    if not is_filled_list(levels) then reject "a list of levels is expected" end
+    for i = 1, #levels do
+        if not is_filled_list(levels[i]) then reject(("level %d must be a list of section names"):format(i)) end
+        for k = 1, #levels[i] do
+            local name = levels[i][k]
+            if placed[name] == nil then reject("the chart has no section " .. json.encode(name):sub(1, 80)) end
+            if placed[name] then reject(("the section '%s' appears twice"):format(name)) end
+            placed[name] = true
+        end
+    end
+    for _, name in ipairs(sections) do
+        if not placed[name] then reject(("the section '%s' is missing"):format(name)) end
+    end
+end
+
+--- Implements `arrange-chart`, which stores or removes the arrangement of a chart's sections.
+local function arrange_chart(tx, req)
+    if (req.levels == nil) ~= (req.reset == true) then
+        deny { code = "BADARG", message = "give either the levels or --reset" }
+    end
+    local response = describe_arrangement(tx, req.chart)
+    response.levels = req.levels and json.decode(req.levels)
+    if req.levels and response.coordinates then
+        deny { code = "CONFLICT", message = "this chart has coordinates, which decide where its seats are drawn",
+            hint = "change the coordinates in the plan, and add it as a new chart" }
+    end
+    if req.levels then check_levels(response.levels, response.sections) end
+    tx:set(arrangement_key(req.chart), response.levels)
+    return response
+end
+
+--- Implements `seat-names`, which returns the section, row and number of some seats.
+local function seat_names(_, req)
+    local list = json.list {}
+    for _, label in ipairs(req.labels) do
+        local seat = req.event:seat(label)
+        if seat then
+            list[#list + 1] = require("usher.tickets").describe(seat) -- Loaded on use, because older nodes lack it.
+            list[#list].seat = label
+        end
+    end
+    return list
+end
+
 return {
     command {
         name = "add-chart", group = "events", kind = "transaction", access = "operator",
@@ -101,6 +169,7 @@ return {
                 end
             end
             tx:chart_remove(req.chart)
+            if tx:get(arrangement_key(req.chart)) then tx:set(arrangement_key(req.chart), nil) end
             return { chart = req.chart, removed = true }
         end,
     },
@@ -112,5 +181,51 @@ return {
         description = [[Lists all charts with their numbers of seats, rows and areas.]],
         options = { { "after", "string", meta = "CHART", help = "continue the list after this chart" } },
         run = charts,
+    },
+    command {
+        name = "arrange-chart", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Arrangement",
+        summary = "Choose where the seat map draws a chart's sections",
+        example = [=[arrange-chart hall '[["main"]]']=],
+        description = [[Stores which sections of a chart are side by side, and which are behind others. It changes only
+            the seat maps of the shop and the staff page, for all events that use the chart.]],
+        args = {
+            { "chart", "chart", help = "the chart's ID" },
+            { "levels", "json", optional = true,
+                help = "the levels from the stage backwards, each a list of section names from left to right" },
+        },
+        options = { { "reset", "bool", help = "let the seat map arrange the sections by their names again" } },
+        errors = {
+            BADARG = "The levels do not name every section exactly once.",
+            NOTFOUND = "The chart does not exist.",
+            CONFLICT = "The chart has its own coordinates.",
+        },
+        run = arrange_chart,
+        again = function(tx, req) return describe_arrangement(tx, req.chart) end,
+    },
+    command {
+        name = "arrangement", group = "events", kind = "transaction", access = "operator", read = "local",
+        since = "0.3.0", response = "Arrangement",
+        summary = "Show how a chart's sections are arranged",
+        example = "arrangement hall",
+        description = [[Lists the sections of a chart, and the levels that `arrange-chart` has stored for it.]],
+        args = { { "chart", "chart", help = "the chart's ID" } },
+        errors = { NOTFOUND = "The chart does not exist." },
+        run = function(tx, req) return describe_arrangement(tx, req.chart) end,
+    },
+    command {
+        name = "seat-names", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "SeatNames",
+        summary = "Show the section, row and number of seats",
+        example = "seat-names 1 A1 B7",
+        description = [[Returns what a ticket prints for each seat. Labels that are not seats of the event, such as
+            those of general admission areas, are left out.]],
+        args = {
+            { "event", "event", help = "the event's ID" },
+            { "labels", "string", many = true, meta = "SEAT", help = "the labels of the seats" },
+        },
+        errors = { NOTFOUND = "The event does not exist." },
+        guest = { args = { "event", "labels" }, access = "public" },
+        run = seat_names,
     },
 }

@@ -1,4 +1,5 @@
---- The module `usher.tickets` tells the commands of policies and plugins which tickets have been used at the door.
+--- The module `usher.tickets` tells the commands of policies and plugins which tickets have been used at the door,
+--- and what a ticket prints for a seat.
 ---
 ---     local tickets = require "usher.tickets"
 ---     if next(tickets.used(tx, order)) then deny "A ticket of this order has been used." end
@@ -15,6 +16,23 @@ function M.used(tx, order)
     local used = {}
     for position, entry in pairs(scans.entries(tx, order, admissions.read(tx, order))) do used[position] = entry.at end
     return used
+end
+
+--- Removes the name of a section or a row from the start of a label, unless that would split a number.
+local function without_prefix(label, name)
+    local prefix = name:gsub("[%s:*=/,]", "_")
+    local rest = label:sub(#prefix + 1)
+    if rest == "" or label:sub(1, #prefix) ~= prefix or prefix:find "%d$" and rest:find "^%d" then return label end
+    return rest:match "^[-_ ]+(.+)" or rest
+end
+
+--- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".
+---@param seat Seat The seat.
+---@return { section?: string, row: string, number: string, table?: string } name The section is absent if the seating
+--- plan did not name it.
+function M.describe(seat)
+    return { section = seat.section ~= "main" and seat.section or nil, row = seat.row.name, table = seat.table,
+        number = without_prefix(without_prefix(seat.label, seat.section), seat.row.name) }
 end
 
 return M

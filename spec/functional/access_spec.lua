@@ -8,6 +8,7 @@ local json = require "cjson"
 --- not listed, so every new command must be added here.
 local LEVEL = {
     public = [[events event seats prices help commands whoami exit history complete complete-argument watch
+        seat-names
         get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
         my-orders explain wait unwait reserve-seat guest-forms
@@ -15,6 +16,7 @@ local LEVEL = {
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
+        arrange-chart arrangement
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],

@@ -22,6 +22,7 @@ local SUCCEEDING = {
     { "help" }, { "help", "hold" }, { "help", "orders" }, { "commands" }, { "whoami" }, { "config" },
     { "add-chart", "hall", '[{"row":"A","seats":4}]' }, { "add-event", "2", "hall", "--attributes", '{"title":"a b"}' },
     { "charts" }, { "chart", "hall", "--form", "csv" }, { "webhooks" }, { "events" }, { "event", "1" },
+    { "arrange-chart", "hall", '[["main"]]' }, { "arrangement", "hall" }, { "seat-names", "1", "A1", "A2" },
     { "seats", "1" }, { "seats", "1", "--full" },
     { "hold", "1", "ann", "A1", "A2" }, { "book", "1", "bob", "A3..A5" }, { "best", "1", "cleo", "2" },
     { "orders", "--customer", "ann" }, { "orders" }, { "set", "k", '{"a":[1,null,"x y"]}' }, { "get", "k" }, { "keys" },

@@ -84,7 +84,7 @@ static void put_areas(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
 }
 
-void layout_json_put(struct buf *out, const struct chart *c)
+void layout_json_put(struct buf *out, const struct chart *c, struct span levels)
 {
     float width = seat_width(c);
     buf_put_str(out, "{\"rows\":[");
@@ -104,5 +104,9 @@ void layout_json_put(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
     put_areas(out, c);
     json_field_bool(out, "coordinates", chart_has_xy(c));
+    if (levels.len > 0) {
+        json_put_key(out, "levels");
+        buf_put(out, levels.data, levels.len);
+    }
     buf_put_u8(out, '}');
 }

@@ -31,6 +31,7 @@ import { translate } from "./text.js";
 
 const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
 const NUMBER_PX = 19; // The smallest seat that shows its number. The digits are then 9 px high.
+const ROW_NAME_PX = 8; // The smallest seat for which a large map shows row names. Small maps always show them.
 const SMALL_MAP_SEATS = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
 const ROWS_PER_FRAME = 12; // How many rows of a large map get their numbers and cells in one animation frame.
 
@@ -134,6 +135,7 @@ class SeatMap {
     /** The visible area and the zoom level that the viewport last reported. */
     #visible = { left: 0, top: 0, right: 0, bottom: 0 };
     #seatPx = 0;
+    #viewChanged = false;
     #animationFrame = 0;
 
     /** @param {Options} options */
@@ -151,7 +153,7 @@ class SeatMap {
             "aria-rowcount": geometry.rows.length, "aria-multiselectable": "true" }, this.#picture.element);
         this.#view = new Viewport(grid, this.#picture.element, geometry.box, geometry.seats.length > SMALL_MAP_SEATS,
             (box, px) => {
-            [this.#visible, this.#seatPx] = [box, px];
+            [this.#visible, this.#seatPx, this.#viewChanged] = [box, px, true];
             this.element.classList.toggle("far", px < NUMBER_PX);
             this.#scheduleRender();
         });
@@ -179,6 +181,10 @@ class SeatMap {
         const isVisible = (/** @type {typeof visible} */ box) => box.right > visible.left && box.left < visible.right
             && box.bottom > visible.top && box.top < visible.bottom;
         const small = this.#geometry.seats.length <= SMALL_MAP_SEATS;
+        if (this.#viewChanged) {
+            this.#picture.showRowNames((_, box) => small || (seatPx >= ROW_NAME_PX && isVisible(box)), visible, seatPx);
+            this.#viewChanged = false;
+        }
         const done = this.#picture.updateDetails({
             needsNumbers: (_, box) => seatPx >= NUMBER_PX && isVisible(box),
             needsCells: (row, box) => small || row === this.#current?.row || (seatPx >= CLICK_PX * 0.7 && isVisible(box)),

@@ -183,6 +183,26 @@ object("Chart", "A summary of a seating chart.", {
 
 alias("Charts", "(Chart|More)[]", "A list of seating charts.")
 
+object("Arrangement", "Where the seat map draws the sections of a chart.", {
+    CHART,
+    { "sections", "string[]", "The names of the sections, in chart order." },
+    { "levels?", "SectionNames[]", "The levels from the stage backwards. Omitted if the map arranges the sections." },
+    { "coordinates", "boolean", "Whether the chart has its own coordinates, in which case it cannot be arranged." },
+    INDEX,
+})
+
+alias("SectionNames", "string[]", "The sections of one level, from left to right.")
+
+object("SeatName", "What a ticket prints for a seat.", {
+    { "seat", "string", "The seat's label." },
+    { "section?", "string", "The section. Omitted if the seating plan did not name it." },
+    { "row", "string", "The row's name." },
+    { "number", "string", "The label without the names of the section and the row." },
+    { "table?", "string", "The table that the seat is at." },
+})
+
+alias("SeatNames", "SeatName[]", "The names of some seats.")
+
 object("ChartRemoved", "The result of removing a chart.", {
     CHART, { "removed", "true", "The chart was removed." }, INDEX,
 })

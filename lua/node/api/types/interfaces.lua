@@ -141,6 +141,7 @@ object("Layout", "The seating chart of an event, for drawing. Coordinates are sc
     { "rows", "LayoutRow[]", "The rows." },
     { "areas", "AreaLayout[]", "The general admission areas." },
     { "coordinates", "boolean", "Whether the chart has its own coordinates." },
+    { "levels?", "SectionNames[]", "The levels that `arrange-chart` has stored, from the stage backwards." },
 })
 
 object("LayoutRow", "A row of a layout.", {

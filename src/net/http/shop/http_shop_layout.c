@@ -1,12 +1,14 @@
 /* Serves an event's seating layout, without seat statuses. A background thread builds and
- * compresses it. The result is cached by the hash of the seating chart, so events with the same
- * chart share it. */
+ * compresses it. The result is cached by the hash of the seating chart and its arrangement, so
+ * events with the same chart share it. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
 #include "net/http/shop/http_shop.h"
 #include "net/page/layout_json.h"
+#include "policy/policy.h"
 
 #define LAYOUT_FORMAT_VERSION                                                                      \
     1 /* Part of the ETag. Increment it when the layout's format changes. */
@@ -22,12 +24,42 @@ struct layout_cache {
     uint64_t uses;
 };
 
-/* Converts the encoded chart in w->in to layout JSON and compresses it, on a background thread. */
+/* The data from which a layout is built. */
+struct layout_source {
+    struct span levels; /* The JSON that `arrange-chart` has stored, or empty. */
+    struct span chart;  /* The encoded chart. */
+};
+
+/* Returns the source of an event's layout. It points into the store. */
+static struct layout_source source_of_event(const struct store *s, const struct event *event)
+{
+    struct layout_source source = { SPAN_EMPTY, chart_encoded(event->chart) };
+    char key[ID_BYTES_MAX + 32];
+    (void)snprintf(key, sizeof key, POLICY_INTERNAL_PREFIX "chart-levels:%.*s",
+                   SPAN_ARG(event->chart_id));
+    if (!store_kv(s, span_of(key), &source.levels)) {
+        source.levels = SPAN_EMPTY;
+    }
+    return source;
+}
+
+/* Returns the source that was copied to w->in: the levels, a zero byte, and then the chart. */
+static struct layout_source source_of_work(const struct http_work *w)
+{
+    struct span in = buf_span(&w->in);
+    size_t len = strnlen(in.data, in.len);
+    return len < in.len ? (struct layout_source){ span_make(in.data, len),
+                                                  span_make(in.data + len + 1, in.len - len - 1) }
+                        : (struct layout_source){ SPAN_EMPTY, SPAN_EMPTY };
+}
+
+/* Converts the source in w->in to layout JSON and compresses it, on a background thread. */
 static void build_layout(struct http_work *w)
 {
     struct chart *c = NULL;
-    if (chart_decode(buf_span(&w->in), &c, &w->error) == 0) {
-        layout_json_put(&w->out, c);
+    struct layout_source source = source_of_work(w);
+    if (chart_decode(source.chart, &c, &w->error) == 0) {
+        layout_json_put(&w->out, c, source.levels);
         gzip_put(&w->compressed, buf_span(&w->out));
         chart_free(c);
     }
@@ -77,10 +109,11 @@ void shop_layouts_free(struct http *h)
     mem_free(h->layouts);
 }
 
-/* Returns the cache key and ETag for the layout of an encoded seating chart. */
-static uint64_t hash_of(struct span encoded)
+/* Returns the cache key and ETag of a layout. */
+static uint64_t hash_of(struct layout_source source)
 {
-    return hash64_seed(encoded.data, encoded.len, LAYOUT_FORMAT_VERSION);
+    uint64_t hash = hash64_seed(source.chart.data, source.chart.len, LAYOUT_FORMAT_VERSION);
+    return source.levels.len > 0 ? hash64_seed(source.levels.data, source.levels.len, hash) : hash;
 }
 
 static void send_layout(struct http_exchange *x, struct span text, bool compressed)
@@ -101,7 +134,7 @@ static void on_layout_built(struct http_work *w, struct http_exchange *x)
         send_layout(x, buf_span(compressed ? &w->compressed : &w->out), compressed);
     }
     if (w->error.code == 0) {
-        cache_layout(w->server, hash_of(buf_span(&w->in)), &w->compressed);
+        cache_layout(w->server, hash_of(source_of_work(w)), &w->compressed);
     }
 }
 
@@ -127,8 +160,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         respond_error(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(id));
         return;
     }
-    struct span encoded = chart_encoded(event->chart);
-    uint64_t hash = hash_of(encoded);
+    struct layout_source source = source_of_event(cluster_store(c), event);
+    uint64_t hash = hash_of(source);
     response_add_etag(x, hash, tag);
     x->cache = CACHE_SHARED;
     response_add_header(x, "Vary", "Accept-Encoding");
@@ -142,7 +175,9 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
     struct http_work *w = http_work_new(x, build_layout, on_layout_built);
     if (w != NULL) {
-        buf_put(&w->in, encoded.data, encoded.len);
+        buf_put(&w->in, source.levels.data, source.levels.len);
+        buf_put_u8(&w->in, 0);
+        buf_put(&w->in, source.chart.data, source.chart.len);
         http_work_start(w);
     }
 }

@@ -1,12 +1,13 @@
 /* Computes the geometry of a seat map: the positions of seats, tables, sections, standing areas and the stage. Distances are in
  * seat widths. If the chart has coordinates, they are used unchanged. Otherwise the rows are laid out in a gentle curve around
  * the stage. */
+import { levelsOf } from "./levels.js";
 
 /** @typedef {{ seat: string, category: string, x: number, y: number, accessible?: boolean, companion?: boolean,
  *   restricted?: boolean, table?: string, aisle_after?: boolean }} LayoutSeat */
 /** @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
 /** @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
- *   coordinates: boolean }} Layout */
+ *   coordinates: boolean, levels?: string[][] }} Layout */
 /** A seat with its position on the map. `rotation` is its rotation in radians.
  * @typedef {LayoutSeat & { label: string, number: string, row: Row, x: number, y: number, rotation: number }} Seat */
 /** @typedef {{ name: string, section: string, seats: Seat[], index: number }} Row */
@@ -17,7 +18,8 @@
 /** @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
-const SECTION_GAP = 2.4;
+const SECTION_GAP = 2.4; // The distance between levels.
+const BLOCK_GAP = 2.2; // The distance between sections that are side by side. It leaves space for the row names.
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
 /** Returns the number shown on a seat, which is its label without the section and row prefixes.
@@ -26,8 +28,8 @@ function numberOf(label, row, section) {
     let rest = label;
     for (const name of [section, row]) {
         const plain = name.replace(/[\s:*=/,]/g, "_");
-        if (plain && rest.length > plain.length && rest.startsWith(plain)) rest = rest.slice(plain.length);
-        rest = rest.replace(/^[-_ ]+(?=.)/, "");
+        const after = rest.slice(plain.length), splitsNumber = /\d$/.test(plain) && /^\d/.test(after);
+        if (after && rest.startsWith(plain) && !splitsNumber) rest = after.replace(/^[-_ ]+(?=.)/, "");
     }
     return rest;
 }
@@ -54,13 +56,6 @@ function sectionsOf(rows) {
         if (list) list.push(row); else sections.set(row.section, [row]);
     }
     return [...sections.values()];
-}
-
-/** Guesses whether two sections are side by side (left, center, right), based on whether most of their row names match.
- * @param {Row[]} a @param {Row[]} b */
-function sideBySide(a, b) {
-    const names = new Set(a.map((row) => row.name));
-    return b.filter((row) => names.has(row.name)).length * 2 > Math.min(a.length, b.length);
 }
 
 /** Arranges seats in a circle around the point (x, y) and returns the circle's radius.
@@ -100,12 +95,12 @@ function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
     }
-    /** @type {Map<string, number>} */
-    const lines = new Map();
+    // Rows are aligned by name with those of the deepest section, if it has all of their names.
+    const deepest = blocks.reduce((a, b) => b.length > a.length ? b : a);
+    const lines = new Map(deepest.map((row, at) => [row.name, at]));
     const widths = blocks.map((rows) => {
         let width = 0;
         for (const row of rows) {
-            if (!lines.has(row.name) || blocks.length === 1) lines.set(row.name, lines.size);
             let x = 0;
             for (const seat of row.seats) {
                 seat.x = x;
@@ -115,11 +110,12 @@ function placeBlocks(blocks, top) {
         }
         return width;
     });
-    const total = widths.reduce((sum, width) => sum + width + 1.5, -1.5);
+    const total = widths.reduce((sum, width) => sum + width + BLOCK_GAP, -BLOCK_GAP);
     let left = -total / 2;
     blocks.forEach((rows, i) => {
+        const byName = new Set(rows.map((row) => lines.get(row.name)).filter((at) => at !== undefined)).size === rows.length;
         rows.forEach((row, at) => {
-            const line = blocks.length === 1 ? at : lines.get(row.name) ?? at;
+            const line = byName ? lines.get(row.name) ?? at : at;
             const end = (row.seats.at(-1)?.x ?? 0) + 1;
             // Rows of the outer sections are aligned to the aisle. All other rows are centered.
             const padding = widths[i] - end;
@@ -129,9 +125,9 @@ function placeBlocks(blocks, top) {
                 seat.y = top + (line + 0.5) * ROW_PITCH;
             }
         });
-        left += widths[i] + 1.5;
+        left += widths[i] + BLOCK_GAP;
     });
-    return top + (blocks.length === 1 ? blocks[0].length : lines.size) * ROW_PITCH;
+    return top + deepest.length * ROW_PITCH;
 }
 
 /** Curves straight rows around the stage. @param {Seat[]} seats */
@@ -146,17 +142,13 @@ function curveRows(seats) {
     }
 }
 
-/** Positions all seats of a chart that has no coordinates. @param {Row[]} rows */
-function arrange(rows) {
-    /** @type {Row[][][]} */
-    const lines = [];
-    for (const section of sectionsOf(rows)) {
-        const line = lines.at(-1);
-        const width = line ? line.reduce((sum, block) => sum + block[0].seats.length, 0) : 0;
-        if (line && width < 80 && sideBySide(line[0], section)) line.push(section); else lines.push([section]);
-    }
+/** Positions all seats of a chart that has no coordinates. @param {Row[]} rows @param {string[][]} [levels] */
+function arrange(rows, levels) {
+    const sections = new Map(sectionsOf(rows).map((list) => [list[0].section, list]));
     let top = 0;
-    for (const line of lines) top = placeBlocks(line, top) + SECTION_GAP;
+    for (const level of levelsOf(sections, levels)) {
+        top = placeBlocks(level.map((name) => sections.get(name) ?? []), top) + SECTION_GAP;
+    }
     curveRows(rows.flatMap((row) => row.seats));
 }
 
@@ -235,7 +227,7 @@ export function buildGeometry(layout) {
             number: numberOf(seat.seat, one.row, one.section) }));
         return row;
     });
-    if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows);
+    if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);
     const seats = rows.flatMap((row) => row.seats);
     const seated = boundingBox(seats);
     const areas = layout.areas.length > 0 ? placeAreas(layout, seats.length > 0 ? seated : { left: 0, right: 24, top: 0,
@@ -248,7 +240,7 @@ export function buildGeometry(layout) {
     const box = boundingBox([{ x: Math.min(occupied.left, areas[0]?.left ?? Infinity, stage.left),
         y: Math.min(occupied.top, stage.top) },
         { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
-            y: Math.max(occupied.bottom, stage.bottom) }], 1);
+            y: Math.max(occupied.bottom, stage.bottom) }], 1.4);
     return { rows, seats, sections, areas, stage, tables: tablesOf(seats), box };
 }
 

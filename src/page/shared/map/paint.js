@@ -11,6 +11,7 @@ import { translate } from "../text.js";
 
 export const UNIT = 20; // SVG units per seat width.
 const COLOR_COUNT = 8;
+const ROW_NAME_PX = 11; // The font size of row names on the screen, as long as they fit between the rows.
 
 /** Formats a coordinate with at most one decimal place, to keep paths short. @param {number} n */
 const rounded = (n) => String(Math.round(n * 10) / 10);
@@ -83,7 +84,7 @@ function paintSeats(drawn, appearance) {
     }
 }
 
-/** Draws the numbers of a row's available seats, and the row's name at both ends.
+/** Draws the numbers of a row's available seats.
  * @param {Row} row @param {Appearance} appearance */
 function drawNumbers(row, appearance) {
     const group = svg("g");
@@ -91,15 +92,30 @@ function drawNumbers(row, appearance) {
         if (appearance.stateOf(seat) !== "free" || appearance.isSelected(seat) || seat.accessible) continue;
         group.append(svg("text", { x: rounded(seat.x * UNIT), y: rounded(seat.y * UNIT + 0.4) }, seat.number));
     }
-    const first = row.seats[0], last = row.seats.at(-1);
-    if (first && last && !first.table) {
-        const side = first.x <= last.x ? 1 : -1;
-        for (const [seat, offset] of /** @type {[Seat, number][]} */ ([[first, -side], [last, side]])) {
-            group.append(svg("text", { class: "row-name", x: rounded((seat.x + offset * Math.cos(seat.rotation)) * UNIT),
-                y: rounded((seat.y + offset * Math.sin(seat.rotation)) * UNIT + 0.4) }, row.name));
-        }
-    }
     return group;
+}
+
+/** Returns the points at which a row shows its name: beside both ends, or at the left edge of the view if both are outside it.
+ * @param {Row} row @param {Box} visible @returns {{ x: number, y: number, pinned?: boolean }[]} */
+function namePositions(row, visible) {
+    const first = row.seats[0], last = row.seats.at(-1);
+    if (!first || !last || first.table) return [];
+    const side = first.x <= last.x ? 1 : -1;
+    const ends = /** @type {[Seat, number][]} */ ([[first, -side], [last, side]]).map(([seat, offset]) =>
+        ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) }));
+    const isVisible = (/** @type {{ x: number }} */ { x }) => x > visible.left + 0.2 && x < visible.right - 0.2;
+    const shown = row.seats.filter(isVisible);
+    if (ends.some(isVisible) || shown.length === 0) return ends;
+    return [{ x: visible.left + 0.35, y: shown.reduce((a, b) => b.x < a.x ? b : a).y, pinned: true }];
+}
+
+/** Draws the names of some rows. They keep a readable size when the seats are small.
+ * @param {SVGGElement} layer @param {Row[]} rows @param {Box} visible @param {number} seatPx */
+function drawRowNames(layer, rows, visible, seatPx) {
+    layer.style.fontSize = `${rounded(Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95) * UNIT)}px`;
+    layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible).map(({ x, y, pinned }) =>
+        svg("text", { class: pinned ? "row-name pinned" : "row-name", x: rounded(x * UNIT), y: rounded(y * UNIT + 0.4) },
+            row.name))));
 }
 
 /** Sets the accessible name and state of a seat's cell.
@@ -168,13 +184,15 @@ export function createPicture(geometry, appearance) {
     const rows = geometry.rows.map((row) => ({ row, group: svg("g"), box: rowBox(row), paths: new Map(), numbers: null,
         cells: null }));
     const layers = { numbers: svg("g", { class: "numbers", "aria-hidden": "true" }), cells: svg("g", { class: "cells" }) };
+    const names = svg("g", { class: "row-names", "aria-hidden": "true" });
     const notes = geometry.areas.map((area) => svg("text", { class: "area-note", x: (area.left + area.right) / 2 * UNIT,
         y: ((area.top + area.bottom) / 2 + 0.9) * UNIT }));
     const background = svg("g", { class: "around", "aria-hidden": "true" }, drawSurroundings(geometry),
         geometry.areas.map((area) => drawArea(area, appearance.colorOf(area) % COLOR_COUNT)), notes);
     const viewBox = [box.left, box.top, box.right - box.left, box.bottom - box.top].map((n) => n * UNIT).join(" ");
     const element = svg("svg", { viewBox, role: "presentation" }, background,
-        svg("g", { class: "rows", "aria-hidden": "true" }, rows.map((drawn) => drawn.group)), layers.numbers, layers.cells);
+        svg("g", { class: "rows", "aria-hidden": "true" }, rows.map((drawn) => drawn.group)), layers.numbers, names,
+        layers.cells);
     for (const drawn of rows) paintSeats(drawn, appearance);
 
     return {
@@ -185,6 +203,11 @@ export function createPicture(geometry, appearance) {
         },
         /** @param {Parameters<typeof updateDetails>[3]} options */
         updateDetails: (options) => updateDetails(rows, layers, appearance, options),
+        /** Shows the names of the rows that `needsName` accepts.
+         * @param {RowFilter} needsName @param {Box} visible @param {number} seatPx */
+        showRowNames(needsName, visible, seatPx) {
+            drawRowNames(names, rows.filter((one) => needsName(one.row, one.box)).map((one) => one.row), visible, seatPx);
+        },
         /** Returns a seat's cell, and creates the cells of its row if necessary. @param {Seat} seat */
         cellOf(seat) {
             const drawn = rows[seat.row.index];

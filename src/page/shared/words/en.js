@@ -2,6 +2,8 @@
 export default {
     "map": "Seat map",
     "row": "Row {row}",
+    "seat-in-row": "Row {row}, seat {seat}",
+    "seat-at-table": "{table}, seat {seat}",
     "stage": "Stage",
     "zoom-in": "Zoom in",
     "zoom-out": "Zoom out",

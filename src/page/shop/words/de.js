@@ -30,8 +30,6 @@ export default {
     "over-text": "Diese Veranstaltung ist vorbei.",
 
     "map-of": "Saalplan für {event}. Mit den Pfeiltasten wechseln Sie den Platz, mit gedrückter Umschalttaste springen Sie zum nächsten freien Platz. Mit der Eingabetaste wählen Sie einen Platz aus.",
-    "seat-in-row": "Reihe {row}, Platz {seat}",
-    "seat-at-table": "{table}, Platz {seat}",
     "accessible": "Rollstuhlplatz",
     "companion": "Begleitplatz",
     "restricted": "eingeschränkte Sicht",

@@ -30,8 +30,6 @@ export default {
     "over-text": "This event has ended.",
 
     "map-of": "Seat map for {event}. Use the arrow keys to move between seats, and hold Shift to skip to the next available seat. Press Enter to select a seat.",
-    "seat-in-row": "Row {row}, seat {seat}",
-    "seat-at-table": "{table}, seat {seat}",
     "accessible": "wheelchair space",
     "companion": "companion seat",
     "restricted": "restricted view",

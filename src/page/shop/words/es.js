@@ -30,8 +30,6 @@ export default {
     "over-text": "Este evento ha terminado.",
 
     "map-of": "Plano de la sala para {event}. Use las flechas para cambiar de asiento y mantenga pulsada Mayús para saltar al siguiente disponible. Pulse Intro para seleccionar un asiento.",
-    "seat-in-row": "Fila {row}, asiento {seat}",
-    "seat-at-table": "{table}, asiento {seat}",
     "accessible": "plaza para silla de ruedas",
     "companion": "asiento de acompañante",
     "restricted": "visibilidad reducida",

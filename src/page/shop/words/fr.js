@@ -30,8 +30,6 @@ export default {
     "over-text": "Ce spectacle est terminé.",
 
     "map-of": "Plan de salle pour {event}. Utilisez les flèches pour changer de place et maintenez Maj pour passer à la prochaine place disponible. Appuyez sur Entrée pour sélectionner une place.",
-    "seat-in-row": "Rang {row}, place {seat}",
-    "seat-at-table": "{table}, place {seat}",
     "accessible": "place pour fauteuil roulant",
     "companion": "place d’accompagnant",
     "restricted": "visibilité réduite",

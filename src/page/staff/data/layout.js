@@ -34,14 +34,15 @@ export function layoutOf(chart) {
 /** @type {Map<string, Promise<Layout>>} */
 const cache = new Map();
 
-/** Fetches the layout of a chart. Charts never change, so the result is cached.
+/** Fetches the layout of a chart. Its seats never change, so they are cached. An older node has no arrangements.
  * @param {string} chart @returns {Promise<Layout>} */
-export function fetchLayout(chart) {
+export async function fetchLayout(chart) {
     let layout = cache.get(chart);
     if (!layout) {
         layout = runCommand("chart", { chart }).then(layoutOf);
         layout.catch(() => cache.delete(chart));
         cache.set(chart, layout);
     }
-    return layout;
+    const { levels } = await runCommand("usher:arrangement", { chart }).catch(() => ({}));
+    return { ...await layout, levels };
 }

@@ -1,0 +1,53 @@
+/* Decides which sections of a chart without coordinates are side by side, and which are behind others. A level is a list of
+ * section names from left to right, and the first level is nearest to the stage. */
+
+/** @typedef {{ name: string, seats: unknown[] }[]} Rows */
+
+// The words that section names commonly contain, in the shop's languages and without accents.
+const LEFT = /^(left|links|link(e[rs]?)|gauche|izquierd[ao]|west|ouest|oeste|jardin)$/;
+const RIGHT = /^(right|rechts|recht(e[rs]?)|droite?|derech[ao]|east|ost|est|este|cour)$/;
+const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|lateral|even|odd|(im)?pairs?|(im)?par(es)?)$/;
+const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
+const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
+
+const LEVEL_SEATS_MAX = 80; // A level that is already this wide gets no further section.
+
+/** Splits a section's name into its side (-1 for left, 1 for right) and the `stem` that its neighbors share. The number in
+ * "Block 2" is no part of the stem, but that in "Balcony 2" is.
+ * @param {string} name */
+function parseName(name) {
+    const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
+    const rest = words.filter((word) => !LEFT.test(word) && !RIGHT.test(word) && !MIDDLE.test(word));
+    const namesLevel = rest.some((word) => LEVEL.test(word));
+    return { side: Number(words.some((word) => RIGHT.test(word))) - Number(words.some((word) => LEFT.test(word))),
+        stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };
+}
+
+/** Returns whether most rows of the smaller section have the same names as those of the other. @param {Rows} a @param {Rows} b */
+function shareRows(a, b) {
+    const names = new Set(a.map((row) => row.name));
+    return b.filter((row) => names.has(row.name)).length * 2 > Math.min(a.length, b.length);
+}
+
+/** Guesses the levels from the names and rows of the sections. @param {Map<string, Rows>} sections */
+function guessLevels(sections) {
+    /** @type {{ name: string, rows: Rows, side: number, stem: string }[][]} */
+    const levels = [];
+    for (const [name, rows] of sections) {
+        const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
+        // A section that is only called "Left" or "Right" flanks its neighbor in the chart, whatever that is called.
+        const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
+            || level.every((one) => !one.stem && one.side < 0);
+        const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
+        if (level[0] && isRelated && width < LEVEL_SEATS_MAX && shareRows(level[0].rows, rows)) level.push(section);
+        else levels.push([section]);
+    }
+    return levels.map((level) => level.sort((a, b) => a.side - b.side).map((one) => one.name));
+}
+
+/** Returns the levels that staff have chosen if they cover exactly these sections, and a guess otherwise.
+ * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen] */
+export function levelsOf(sections, chosen = []) {
+    const names = chosen.flat();
+    return names.length === sections.size && names.every((name) => sections.has(name)) ? chosen : guessLevels(sections);
+}
