@@ -22,7 +22,8 @@ describe("a chart with stalls and a balcony", function()
     end)
 
     it("rejects levels that do not name each section once", function()
-        for _, levels in ipairs { "", "'[]'", "'{\"a\":1}'", "'7'", [=['["Stalls","Upper circle"]']=], [=['[["Stalls"]]']=],
+        for _, levels in ipairs { "", "'[]'", "'{\"a\":1}'", "'7'",
+            [=['["Stalls","Upper circle"]']=], [=['[["Stalls"]]']=],
             [=['[["Stalls"],[],["Upper circle"]]']=], [=['[["Stalls","Stalls"],["Upper circle"]]']=],
             [=['[["Stalls"],["Upper circle","Pit"]]']=], [=['[["Stalls",["Upper circle"]]]']=],
             [=['[["Stalls",null,"Upper circle"]]']=], [=['[["Stalls"],["Upper circle"]]' --reset]=] } do
@@ -32,7 +33,8 @@ describe("a chart with stalls and a balcony", function()
     end)
 
     it("does not arrange a chart that has coordinates", function()
-        house:grants [=[add-chart drawn '[{"row":"A","seats":[{"label":"A1","x":1,"y":1},{"label":"A2","x":2,"y":1}]}]']=]
+        house:grants [=[add-chart drawn '[{"row":"A",
+            "seats":[{"label":"A1","x":1,"y":1},{"label":"A2","x":2,"y":1}]}]']=]
         house:refuses([=[arrange-chart drawn '[["main"]]']=], { code = "CONFLICT" })
     end)
 

@@ -1,0 +1,110 @@
+/* The form with which staff choose where the seat map draws the sections of a chart, with a preview. */
+import { announce, fill, h } from "../../shared/dom.js";
+import { levelsOf } from "../../shared/map/levels.js";
+import { createSeatMap } from "../../shared/seat_map.js";
+import { seatName } from "../../shared/seat_names.js";
+import { runCommand } from "../data/ask.js";
+import { fetchLayout } from "../data/layout.js";
+import { useStyles, useWords } from "../parts/assets.js";
+import { runAction } from "../parts/problem.js";
+
+/** @typedef {import("../../shared/map/house.js").Layout} Layout */
+/** @typedef {"forward"|"back"|"left"|"right"} Direction */
+
+const t = useWords("arrange");
+useStyles("arrange");
+
+/** @type {Record<Direction, string>} */
+const ARROWS = { forward: "↑", back: "↓", left: "←", right: "→" };
+
+/** Returns the levels that the seat map draws for a layout. @param {Layout} layout @param {string[][]} [chosen] */
+function drawnLevels(layout, chosen) {
+    /** @type {Parameters<typeof levelsOf>[0]} */
+    const sections = new Map();
+    for (const { section, row, seats } of layout.rows) {
+        sections.set(section, [...sections.get(section) ?? [], { name: row, seats }]);
+    }
+    return levelsOf(sections, chosen);
+}
+
+/** Returns the levels after a section has moved one step, or null if it cannot move that way. A section that shares its level
+ * gets a new level, and one that is alone joins the next level.
+ * @param {string[][]} before @param {string} name @param {Direction} direction */
+function moved(before, name, direction) {
+    const levels = before.map((level) => [...level]), at = levels.findIndex((level) => level.includes(name));
+    const level = levels[at], position = level.indexOf(name), step = direction === "forward" || direction === "left" ? -1 : 1;
+    level.splice(position, 1);
+    if (direction === "left" || direction === "right") {
+        if (before[at][position + step] === undefined) return null;
+        level.splice(position + step, 0, name);
+    } else if (level.length > 0) levels.splice(at + Math.max(step, 0), 0, [name]);
+    else if (levels[at + step]) levels[at + step].push(name);
+    else return null;
+    return levels.filter((one) => one.length > 0);
+}
+
+/** The list of levels with the buttons that move sections, and the map that shows the result. */
+class Editor {
+    list = h("ol", { class: "arrange-levels" });
+    preview = h("div", { class: "map-place" });
+    /** @type {string[][]} */
+    levels = [];
+    /** @type {ReturnType<typeof createSeatMap>|undefined} */
+    map;
+
+    /** @param {Layout} layout */
+    constructor(layout) { this.layout = layout; }
+
+    /** Returns the button that moves a section in one direction. @param {string} name @param {Direction} direction */
+    #moveButton(name, direction) {
+        const next = moved(this.levels, name, direction), label = t(`move-${direction}`, { name });
+        return h("button", { type: "button", "aria-label": label, title: label, "aria-disabled": String(!next), onclick: () => {
+            if (!next) return;
+            this.show(next);
+            [...this.list.querySelectorAll("button")].find((button) => button.title === label)?.focus();
+            announce(next.map((level, i) => `${t("level", { number: i + 1 })}: ${level.join(", ")}`).join(". "));
+        } }, ARROWS[direction]);
+    }
+
+    /** Shows these levels in the list and on the map. @param {string[][]} levels */
+    show(levels) {
+        this.levels = levels;
+        fill(this.list, levels.map((level, i) => h("li", null, h("h2", null, t("level", { number: i + 1 })),
+            level.map((name) => h("div", { class: "arrange-section" }, h("bdi", null, name),
+                /** @type {Direction[]} */ (Object.keys(ARROWS)).map((direction) => this.#moveButton(name, direction)))))));
+        this.map?.destroy();
+        this.map = createSeatMap({ layout: { ...this.layout, levels }, taken: {}, name: t("preview"), onSelect() {},
+            describe: (seat) => seatName({ ...seat, section: seat.row.section, row: seat.row.name }) });
+        this.preview.append(this.map.element);
+    }
+}
+
+/** @param {import("../staff.js").Context} context */
+export async function open({ params: [chart] }) {
+    const layout = await fetchLayout(chart), title = t("title", { chart }), editor = new Editor(layout);
+    const errorSlot = h("div"), status = h("p", { role: "status", class: "soft" });
+    editor.show(drawnLevels(layout, layout.levels));
+    let saved = editor.levels;
+
+    /** Returns a button that runs `arrange-chart`. @param {string} key @param {() => object} values */
+    function saveButton(key, values) {
+        const button = h("button", { type: "button", class: key === "save" && "primary" }, t(key));
+        button.onclick = () => runAction(null, errorSlot, async () => {
+            status.textContent = "";
+            editor.show(drawnLevels(layout, (await runCommand("usher:arrange-chart", { chart, ...values() })).levels));
+            saved = editor.levels;
+            status.textContent = t("saved");
+        });
+        return button;
+    }
+    editor.list.addEventListener("click", () => { status.textContent = ""; });
+    const obstacle = layout.coordinates ? "has-coordinates" : editor.levels.flat().length < 2 && "one-section";
+    const form = obstacle ? h("p", { class: "note" }, t(obstacle)) : h("div", { class: "card stack" }, editor.list, errorSlot,
+        h("div", { class: "actions" }, saveButton("save", () => ({ levels: editor.levels })),
+            saveButton("reset", () => ({ reset: true })), status));
+    return { title, wide: true, close: () => editor.map?.destroy(),
+        unsaved: () => JSON.stringify(editor.levels) !== JSON.stringify(saved),
+        element: h("div", { class: "stack" },
+            h("header", { class: "page-head" }, h("div", null, h("h1", null, title), h("p", null, t("help")))),
+            h("div", { class: "arrange" }, form, editor.preview)) };
+}
