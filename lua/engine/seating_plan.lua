@@ -4,7 +4,7 @@
 --- error that says what to write, or as a note. A seat number that the plan gives is never changed.
 ---
 --- The readers are in engine/plan/: own_json, pretix and seatsio for JSON, and forms for text and workbooks.
-local doubts = require "engine.plan.doubts"
+local warnings = require "engine.plan.warnings"
 local labels = require "engine.plan.labels"
 local own_json = require "engine.plan.own_json"
 local report = require "engine.plan.report"
@@ -142,8 +142,8 @@ function M.read(source, options)
     local plan = { rows = by_section(rows), areas = areas }
     give_labels(plan, notes)
     if not is_own then
-        doubts.drop_bad_aliases(plan, notes)
-        doubts.note(plan, notes)
+        warnings.drop_bad_aliases(plan, notes)
+        warnings.note(plan, notes)
     end
     for i, row in ipairs(plan.rows) do plan.rows[i] = finished_row(row) end
     plan.notes = notes:finish()

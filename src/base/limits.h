@@ -170,12 +170,10 @@
 #define LINK_RETRY_MIN_MS              20
 #define LINK_RETRY_MAX_MS              1000
 
-/* A node script runs in slices of about a third of a millisecond, and may compute for about half a
- * minute in total. The memory limits are for one script and for all scripts of a node. */
+/* A node script runs in slices of about a third of a millisecond. The memory limit is for all
+ * scripts of a node together. The limits of one script are configuration keys. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
-#define SCRIPT_INSTRUCTIONS_MAX   2000000000ull
-#define SCRIPT_MEMORY_BYTES_MAX   (128u * 1024 * 1024)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)
 /* The time that all scripts together may use in one event loop iteration, which bounds how long
  * they delay a booking. */
@@ -195,10 +193,8 @@
 #define HOOK_STOP_MS              1500
 /* The timeout for a script's doctor check or tab completion. */
 #define SCRIPT_CHECK_MS           5000
-/* The limits of append(): the size of one text, the size at which a file is rotated, and the number
- * of old files kept. */
+/* The limits of append(): the size of one text, and the number of old files kept. */
 #define APPEND_BYTES_MAX          (1024 * 1024)
-#define APPEND_FILE_BYTES         (64ull * 1024 * 1024)
 #define APPEND_FILES_KEPT         4
 /* The most console sessions on one node. Each has its own Lua state. */
 #define SCRIPT_SESSIONS_MAX       500

@@ -45,7 +45,7 @@ struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t r
     struct file_queue *q = mem_zalloc(sizeof *q);
     if (q != NULL) {
         q->env = s->env;
-        q->rotate_bytes = rotate_bytes != 0 ? rotate_bytes : APPEND_FILE_BYTES;
+        q->rotate_bytes = rotate_bytes;
         (void)snprintf(q->dir, sizeof q->dir, "%s", dir);
     }
     return q;

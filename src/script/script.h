@@ -28,9 +28,9 @@ struct scripts_options {
     const char *profile;
     const char *version;
     const char *dir;           /* The data directory. append() writes to files/ inside it. */
-    uint64_t file_bytes_max;   /* Size at which append() rotates a file, or 0 for the default. */
-    size_t memory_max;         /* Memory limit per script in bytes, or 0 for the default. */
-    uint64_t instructions_max; /* Instruction budget per script, or 0 for the default. */
+    uint64_t file_bytes_max;   /* Size at which append() rotates a file. */
+    size_t memory_max;         /* Memory limit per script in bytes. */
+    uint64_t instructions_max; /* Instruction budget per script. */
 };
 /* Returns whether `path` names a script that is built into the binary. */
 bool script_is_shipped(const char *path);

@@ -285,7 +285,7 @@ static void fail_at_shutdown(struct pending *p)
 static void fail_all_at_shutdown(struct service *s)
 {
     struct buf all = BUF_INIT;
-    for (struct pending *p = pending_first(s); p != NULL; p = p->all_next) {
+    for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         buf_put(&all, &p, sizeof p);
     }
     for (size_t at = 0; at < all.len; at += sizeof(struct pending *)) {

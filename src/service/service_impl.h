@@ -36,7 +36,7 @@ struct service {
     uint64_t leaderless_ms; /* Monotonic time since which no leader is known, or 0 if one is. */
     /* True after a leadership check has failed. Evaluation pauses until the next role event or
      * tick, because an immediate retry could fail immediately and loop forever. */
-    bool leadership_in_doubt;
+    bool leadership_check_failed;
 
     struct env_defer turn;    /* Runs service_turn() at the end of the current iteration. */
     struct env_timer *resume; /* Continues the work after an iteration used up its time budget. */

@@ -32,12 +32,17 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
     struct policy *p = NULL;
     struct scripts *scripts = NULL;
     int code = policy_new(&po, r, &p, e);
-    const struct scripts_options so = { .env = o->env,
-                                        .registry = r,
-                                        .policy = p,
-                                        .config_json = span_of("{}"),
-                                        .profile = "default",
-                                        .version = USHER_VERSION };
+    const struct scripts_options so = {
+        .env = o->env,
+        .registry = r,
+        .policy = p,
+        .config_json = span_of("{}"),
+        .profile = "default",
+        .version = USHER_VERSION,
+        /* These limits only have to let the built-in commands load. */
+        .memory_max = 64 << 20,
+        .instructions_max = 1000000000
+    };
     code = code != 0 ? code : scripts_new(&so, &scripts, e);
     buf_put_u8(json, '[');
     for (size_t i = 0; code == 0 && i < registry_count(r); i++) {

@@ -172,7 +172,7 @@ static int list_add_pages(struct render *render, struct client *client,
     struct span marker = find_marker(json, buf_span(json));
     int code = 0;
     while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
-           render_line_help_json(render, "list_rest", &marker, 1, &line, &after)) {
+           call_line_help_with_json(render, "list_rest", &marker, 1, &line, &after)) {
         size_t count = after.len > 0 ? next_page_args(argc, argv, buf_span(&after), words)
                                      : split_args(buf_span(&line), words, argc + 3);
         buf_clear(&page);
@@ -235,7 +235,7 @@ static int run_command(struct render *render, struct client *client, struct clie
     struct buf words = BUF_INIT, text = BUF_INIT;
     put_args_json(args, args->given, &words);
     struct span list = buf_span(&words);
-    bool caught = render_line_help_json(render, "interrupted_words", &list, 1, &text, NULL) &&
+    bool caught = call_line_help_with_json(render, "interrupted_words", &list, 1, &text, NULL) &&
                   interrupt_catch(false);
     if (caught) {
         hooks.close_on_interrupt = true;
@@ -275,8 +275,8 @@ static int confirm_command(struct render *render, struct client *client,
     put_args_json(args, args->count, &words);
     struct span text = buf_span(&words);
     bool needs_confirmation =
-        render_line_help_json(render, "confirm_words", &text, 1, &question, &yes_position);
-    (void)render_line_help_json(render, "before_words", &text, 1, &before, NULL);
+        call_line_help_with_json(render, "confirm_words", &text, 1, &question, &yes_position);
+    (void)call_line_help_with_json(render, "before_words", &text, 1, &before, NULL);
     struct span first = buf_span(&before);
     buf_put_u8(&yes_position, 0);
     size_t yes = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;

@@ -120,7 +120,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     if (memmem(line->data, line->len, "timing o", strlen("timing o")) != NULL) {
         (void)load_commands(c, &ignored); /* A user's command named `timing` takes precedence. */
     }
-    if (render_line_help(c->render, "own", line, 1, &what, argument)) {
+    if (call_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
         if (span_is(verb, "exit")) {
             c->leave = done = true;
@@ -150,7 +150,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
-    if (why != NULL || !render_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
+    if (why != NULL || !call_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
         buf_put_str(&text, why != NULL ? why : "interrupted");
     }
     (void)fprintf(stderr, "\r\33[K%.*s\n", (int)text.len, (const char *)text.data);
@@ -198,7 +198,7 @@ static bool show_program_help(struct console *c)
 {
     struct buf topic = BUF_INIT;
     struct error e;
-    bool shown = render_line_help(c->render, "topic", &c->running, 1, &topic, NULL);
+    bool shown = call_line_help(c->render, "topic", &c->running, 1, &topic, NULL);
     buf_put_u8(&topic, 0);
     shown = shown && offline_help((char *)topic.data, &e) == 0;
     buf_free(&topic);
@@ -209,7 +209,7 @@ static bool show_program_help(struct console *c)
 static bool show_lua_help(struct console *c)
 {
     struct buf text = BUF_INIT;
-    bool found = render_line_help(c->render, "lua_help", &c->running, 1, &text, NULL);
+    bool found = call_line_help(c->render, "lua_help", &c->running, 1, &text, NULL);
     if (found) {
         buf_put_u8(&text, '\n');
         render_frame(c->render, span_of("out"), buf_span(&text), SPAN_EMPTY);
@@ -226,7 +226,7 @@ static bool load_commands(struct console *c, struct error *e)
     bool loaded = client_definitions(c->client, span_of("commands"), &json, e) == 0;
     if (loaded) {
         struct span text = buf_span(&json);
-        (void)render_line_help_json(c->render, "define", &text, 1, NULL, NULL);
+        (void)call_line_help_with_json(c->render, "define", &text, 1, NULL, NULL);
     }
     buf_free(&json);
     return loaded;
@@ -241,9 +241,9 @@ static void hint_at_shell(struct console *c, struct error *e)
     struct error ignored;
     error_clear(&ignored);
     if ((e->code == ERR_BADARG || e->code == ERR_NOTFOUND) &&
-        render_line_help(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
+        call_line_help(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
         load_commands(c, &ignored) &&
-        render_line_help(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
+        call_line_help(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
         error_hint(e, "%.*s", SPAN_ARG(buf_span(&hint)));
     }
     buf_free(&hint);
@@ -332,7 +332,7 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
     if (memmem(line.data, line.len, " @", 2) != NULL && load_commands(c, e)) {
         char from[24] = "1";
         struct span args[] = { line, span_of(from) };
-        while (code == 0 && render_line_help(c->render, "file", args, 2, &word, &place)) {
+        while (code == 0 && call_line_help(c->render, "file", args, 2, &word, &place)) {
             code = put_file(line, &word, &place, &at, out, e);
             (void)snprintf(from, sizeof from, "%zu", at + 1);
             args[1] = span_of(from);
@@ -386,10 +386,10 @@ static int replace_values(struct console *c, struct span *line, struct buf *stor
     struct span args[] = { SPAN_EMPTY, *line, span_of(c->typed ? "typed" : "") };
     int code = 0;
     if (memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
-        render_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
+        call_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
         (code = console_query(c, buf_span(&query), &values, e)) == 0) {
         args[0] = buf_span(&values);
-        if (render_line_help_json(c->render, "with_values", args, 3, storage, &problem)) {
+        if (call_line_help_with_json(c->render, "with_values", args, 3, storage, &problem)) {
             *line = buf_span(storage);
         } else {
             struct span why = problem.len > 0 ? buf_span(&problem)
@@ -448,7 +448,7 @@ static int begin_redirection(struct console *c, struct span *line, struct buf *r
         (void)load_commands(c, e);
     }
     if (memchr(line->data, '>', line->len) != NULL &&
-        render_line_help(c->render, "redirection", line, 1, &path, rest)) {
+        call_line_help(c->render, "redirection", line, 1, &path, rest)) {
         buf_put_u8(&path, 0);
         int fd = open((char *)path.data, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
         c->output = fd >= 0 ? fdopen(fd, "w") : NULL;

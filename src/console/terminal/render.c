@@ -451,7 +451,7 @@ static int line_help_protected(lua_State *L)
 
 /* Calls a function of lua/console/line_help.lua. Returns false if it fails, or if its first result
  * is nil or false. */
-static bool call_line_help(struct render *r, struct line_help_call *a)
+static bool run_line_help_call(struct render *r, struct line_help_call *a)
 {
     for (int i = 0; i < 2; i++) {
         if (a->results[i] != NULL) {
@@ -469,18 +469,18 @@ static bool call_line_help(struct render *r, struct line_help_call *a)
 
 /* Calls `function` of lua/console/line_help.lua with string arguments, and stores its first two
  * results as text. Returns false if it fails or its first result is nil or false. */
-bool render_line_help(struct render *r, const char *function, const struct span *args, size_t count,
-                      struct buf *first, struct buf *second)
+bool call_line_help(struct render *r, const char *function, const struct span *args, size_t count,
+                    struct buf *first, struct buf *second)
 {
     struct line_help_call a = { function, args, count, false, { first, second }, false };
-    return call_line_help(r, &a);
+    return run_line_help_call(r, &a);
 }
 
-/* Calls a function of line_help.lua like render_line_help(), but decodes the first argument from
+/* Calls a function of line_help.lua like call_line_help(), but decodes the first argument from
  * JSON. */
-bool render_line_help_json(struct render *r, const char *function, const struct span *args,
-                           size_t count, struct buf *first, struct buf *second)
+bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
+                              size_t count, struct buf *first, struct buf *second)
 {
     struct line_help_call a = { function, args, count, true, { first, second }, false };
-    return call_line_help(r, &a);
+    return run_line_help_call(r, &a);
 }

@@ -40,11 +40,11 @@ void render_error(const struct error *e, struct span traceback);
 /* Calls a function of line_help.lua with `count` string arguments. Its first two results are stored
  * as text in `first` and `second`, either of which may be NULL; nil becomes "". Returns false if
  * the first result is nil or false, or if the call raises an error. */
-bool render_line_help(struct render *r, const char *function, const struct span *args, size_t count,
-                      struct buf *first, struct buf *second);
-/* Works like render_line_help(), but decodes the first argument from JSON. */
-bool render_line_help_json(struct render *r, const char *function, const struct span *args,
-                           size_t count, struct buf *first, struct buf *second);
+bool call_line_help(struct render *r, const char *function, const struct span *args, size_t count,
+                    struct buf *first, struct buf *second);
+/* Works like call_line_help(), but decodes the first argument from JSON. */
+bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
+                              size_t count, struct buf *first, struct buf *second);
 int render_width(const struct render *r);
 
 #endif

@@ -234,7 +234,7 @@ static void next_job(struct backlog *b, bool sync)
 
 bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index > b->reached; }
 
-uint64_t backlog_reached(const struct backlog *b) { return b->reached; }
+uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
 void backlog_put(struct backlog *b, const struct change_message *m)
 {
@@ -254,7 +254,7 @@ void backlog_put(struct backlog *b, const struct change_message *m)
 
 /* Records that all messages up to log entry `index` have been added, and starts writing any new
  * ones. */
-void backlog_reach(struct backlog *b, uint64_t index)
+void backlog_finish_entry(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
     bool put = w->mid_entry;
@@ -285,7 +285,7 @@ void backlog_skip(struct backlog *b, uint64_t index)
     memcpy(gap.totals, b->totals, sizeof gap.totals);
     record_put_head(&b->writer->tail, &gap);
     b->writer->mid_entry = true;
-    backlog_reach(b, index);
+    backlog_finish_entry(b, index);
 }
 
 /* Removes the files that contain only messages up to log entry `index`. */

@@ -23,17 +23,17 @@ int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grow
 /* Frees the backlog. None of its background jobs may be running. */
 void backlog_free(struct backlog *b);
 
-/* To add an entry, call backlog_put() for each of its messages and then backlog_reach(). Skip the
- * entry if backlog_needs_entry() returns false, because the files already have it. */
+/* To add an entry, call backlog_put() for each of its messages and then backlog_finish_entry().
+ * Skip the entry if backlog_needs_entry() returns false, because the files already have it. */
 bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
-void backlog_reach(struct backlog *b, uint64_t index);
+void backlog_finish_entry(struct backlog *b, uint64_t index);
 /* Records a gap: messages up to this entry are unknown, except for those already added. */
 void backlog_skip(struct backlog *b, uint64_t index);
 /* Removes the files that hold only entries up to `index`, which all receivers have accepted. */
 void backlog_drop(struct backlog *b, uint64_t index);
 /* Records the newest entry reached and syncs the file. Call it once a second. */
 void backlog_tick(struct backlog *b);
-uint64_t backlog_reached(const struct backlog *b);
+uint64_t backlog_last_index(const struct backlog *b);
 
 #endif

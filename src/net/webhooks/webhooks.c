@@ -131,7 +131,7 @@ static void on_tick(void *arg)
     for (size_t i = 0; i < w->count && w->role == ROLE_LEADER && st.ready; i++) {
         check_webhook(w, &w->list[i]);
     }
-    backlog_reach(w->backlog, st.applied);
+    backlog_finish_entry(w->backlog, st.applied);
     backlog_tick(w->backlog);
     drop_delivered(w);
     w->o.env->ops->timer_start(w->timer, waits ? SOON_MS : TICK_MS);
@@ -175,7 +175,7 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
         backlog_skip(w->backlog, index);
         return;
     }
-    backlog_reach(w->backlog, index);
+    backlog_finish_entry(w->backlog, index);
 }
 
 /* Records a gap in the backlog after a snapshot has replaced the store. */

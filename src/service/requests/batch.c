@@ -132,7 +132,7 @@ static void on_round_confirmed(void *group, int status)
         g->confirmed = true;
         release_ready_rounds(s);
     } else {
-        s->leadership_in_doubt = true;
+        s->leadership_check_failed = true;
         response_groups_remove(&s->batches->flight, g);
         requeue_group(s, g);
         response_group_free(g);

@@ -18,7 +18,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     bool moved = strcmp(leader, s->leader) != 0 || role != s->role;
     (void)snprintf(s->leader, sizeof s->leader, "%s", leader);
     s->role = role;
-    s->leadership_in_doubt = false;
+    s->leadership_check_failed = false;
     if (s->leader[0] != 0) {
         s->leaderless_ms = 0;
     } else if (s->leaderless_ms == 0) {

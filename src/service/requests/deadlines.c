@@ -105,7 +105,7 @@ void deadlines_check(struct service *s)
     struct buf found = BUF_INIT;
     w.leaderless = s->leader[0] == 0 && w.now >= s->leaderless_ms + LEADERLESS_MS;
     w.deaf = s->cluster != NULL && cluster_leader_deaf(s->cluster);
-    for (struct pending *p = pending_first(s); p != NULL; p = p->all_next) {
+    for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         if (is_overdue(&w, p)) {
             buf_put(&found, &p, sizeof p);
         }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "base/released_texts.h"
 #include "policy/plugins/plugin_access.h"
@@ -37,7 +38,7 @@ struct pending_block {
 struct pending_pool {
     struct pending *free;
     struct pending_block *blocks;
-    struct pending *all;
+    DEQUE(struct pending) all;
     size_t count;                   /* Number of requests in `all`. */
     uint64_t id_prefix, id_counter; /* Random prefix and counter for generated request IDs. */
 };
@@ -95,7 +96,7 @@ void pending_pool_free(struct pending_pool *pool)
 
 size_t pending_count(const struct service *s) { return s->pool->count; }
 
-struct pending *pending_first(const struct service *s) { return s->pool->all; }
+struct pending *pending_newest(const struct service *s) { return s->pool->all.last; }
 
 /* Adds POOL_REQUESTS free requests to the pool. Returns false if memory runs out. */
 static bool add_block(struct pending_pool *pool)
@@ -124,28 +125,9 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     memset(p, 0, offsetof(struct pending, id_text));
     p->service = s;
     p->origin = origin;
-    p->all_next = pool->all;
-    if (pool->all != NULL) {
-        pool->all->all_prev = p;
-    }
-    pool->all = p;
+    DEQUE_APPEND(&pool->all, p);
     pool->count++;
     return p;
-}
-
-/* Removes a request from the pool's list of requests in use. */
-static void unlink_from_all(struct pending_pool *pool, struct pending *p)
-{
-    if (p->all_prev != NULL) {
-        p->all_prev->all_next = p->all_next;
-    } else {
-        pool->all = p->all_next;
-    }
-    if (p->all_next != NULL) {
-        p->all_next->all_prev = p->all_prev;
-    }
-    ASSERT(pool->count > 0);
-    pool->count--;
 }
 
 void pending_free(struct pending *p)
@@ -161,7 +143,8 @@ void pending_free(struct pending *p)
     if (p->args != NULL) {
         shared_args_unref(p->args);
     }
-    unlink_from_all(pool, p);
+    DEQUE_UNLINK(&pool->all, p);
+    pool->count--;
     p->next = pool->free;
     pool->free = p;
 }
@@ -201,25 +184,25 @@ void service_start_tick(struct service *s)
 /* If another node forwarded this request, tells that node that it was not evaluated, frees it and
  * returns true. A command of a transaction is reported to its transaction instead. Returns false,
  * without doing anything, for a local client's request. */
-bool pending_return_to_sender(struct pending *p)
+bool pending_reject_if_forwarded(struct pending *p)
 {
-    if (p->origin->return_to_sender == NULL) {
+    if (p->origin->reject_as_not_leader == NULL) {
         return false;
     }
     if (!p->responded) {
         p->responded = true;
-        p->origin->return_to_sender(p);
+        p->origin->reject_as_not_leader(p);
     }
     pending_free(p);
     return true;
 }
 
 /* Queues a request as a read or a write. If this node is not the leader, a request that another
- * node forwarded is handed back to that node instead. */
+ * node forwarded is rejected instead, so that its sender retries. */
 void pending_route(struct pending *p)
 {
     struct service *s = p->service;
-    if (!service_leads(s) && pending_return_to_sender(p)) {
+    if (!service_leads(s) && pending_reject_if_forwarded(p)) {
         return;
     }
     if (p->is_read) {

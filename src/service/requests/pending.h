@@ -48,12 +48,12 @@ struct pending_origin {
     void (*respond)(struct pending *p, const struct answer *a);
     /* Tells the sender that the request was not evaluated, so that the sender retries it. NULL for
      * requests of local clients. */
-    void (*return_to_sender)(struct pending *p);
+    void (*reject_as_not_leader)(struct pending *p);
 };
 
 struct pending {
-    struct pending *next;                /* Next request in the same container. */
-    struct pending *all_next, *all_prev; /* Links in the list of all live requests. */
+    struct pending *next;          /* Next request in the same container. */
+    struct pending *older, *newer; /* Links in the list of all live requests. */
     struct service *service;
     const struct pending_origin *origin;
     struct request *r; /* The local client's request. NULL if forwarded, cancelled or finished. */
@@ -103,8 +103,8 @@ struct pending {
 struct pending_pool *pending_pool_new(struct env *env);
 void pending_pool_free(struct pending_pool *pool);
 size_t pending_count(const struct service *s); /* Returns the number of live requests. */
-/* Returns the newest live request. Follow all_next to visit the others. */
-struct pending *pending_first(const struct service *s);
+/* Returns the newest live request. Follow `older` to visit the others. */
+struct pending *pending_newest(const struct service *s);
 
 /* Allocates a request from the pool. Returns NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin);
@@ -125,11 +125,11 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 void pending_make_id(struct pending *p);
 
 /* Puts the request into s->queue or s->reads to be evaluated. If this node is not the leader, a
- * forwarded request is returned to its sender instead. */
+ * forwarded request is rejected instead, so that its sender retries. */
 void pending_route(struct pending *p);
 /* If another node forwarded this request, tells that node to retry it, frees it and returns true.
  * For a local client's request, it does nothing and returns false. */
-bool pending_return_to_sender(struct pending *p);
+bool pending_reject_if_forwarded(struct pending *p);
 
 /* These functions send the response or error. The request's container must still free it. */
 void pending_respond(struct pending *p, const struct answer *a);

@@ -107,13 +107,13 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
  * node must retry. Without a usable leader, the read is queued. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)
 {
-    if (service_leads(s) && !s->leadership_in_doubt) {
+    if (service_leads(s) && !s->leadership_check_failed) {
         if (w->confirming == NULL) {
             w->confirming = response_group_new(s, GROUP_READS);
         }
         pending_set_state(p, PENDING_CONFIRMING);
         pending_push(&w->confirming->requests, p);
-    } else if (pending_return_to_sender(p)) {
+    } else if (pending_reject_if_forwarded(p)) {
         return;
     } else if (s->leader[0] != 0 && !service_leads(s)) {
         forward_send(p);
@@ -247,7 +247,7 @@ static void on_reads_confirmed(void *group, int status)
         } else {
             /* Leadership is lost but the role event has not arrived yet, or the cluster is shutting
              * down. */
-            s->leadership_in_doubt = true;
+            s->leadership_check_failed = true;
             pending_set_state(p, PENDING_QUEUED);
             pending_push(&s->queue, p);
         }

@@ -23,7 +23,7 @@ static void forward_queue(struct service *s)
     while ((p = pending_pop(&all)) != NULL) {
         if (p->responded) {
             pending_free(p);
-        } else if (pending_return_to_sender(p)) {
+        } else if (pending_reject_if_forwarded(p)) {
             continue;
         } else if (s->leader[0] == 0) {
             pending_push(&s->queue, p);
@@ -58,7 +58,7 @@ void service_turn(void *arg)
     }
     if (!service_leads(s)) {
         forward_queue(s);
-    } else if (!s->leadership_in_doubt && !active_policy_is_pending(s)) {
+    } else if (!s->leadership_check_failed && !active_policy_is_pending(s)) {
         batch_run(s);
     }
     read_window_run(s);
@@ -75,7 +75,7 @@ void service_tick(void *arg)
 {
     struct service *s = arg;
     s->ticking = false;
-    s->leadership_in_doubt = false;
+    s->leadership_check_failed = false;
     deadlines_check(s);
     forward_resend(s, service_now(s));
     service_wake(s);

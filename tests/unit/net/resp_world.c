@@ -83,7 +83,10 @@ void world_start_files(struct resp_world *w, bool users, bool scripts, const cha
                                        .registry = w->registry,
                                        .files = files,
                                        .profile = "test",
-                                       .version = "0" };
+                                       .version = "0",
+                                       .file_bytes_max = 64 << 20,
+                                       .memory_max = 128 << 20,
+                                       .instructions_max = 2000000000 };
         if (scripts_new(&sco, &w->scripts, &e) != 0) {
             fail_msg("scripts: %s", e.message);
         }

@@ -65,7 +65,7 @@ static void commit_entry(struct backlog_world *w, uint64_t index)
                                   .kind = (uint8_t)(index % MESSAGE_KINDS),
                                   .body = { body, w->body_len > 0 ? w->body_len : (size_t)len } });
         }
-        backlog_reach(w->b, index);
+        backlog_finish_entry(w->b, index);
     }
     if (w->body_len > 0) {
         mem_free(body);

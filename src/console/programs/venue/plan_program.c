@@ -158,7 +158,7 @@ static void put_count(struct buf *out, uint32_t count, const char *noun, const c
 
 /* Appends the warnings about a seating plan, one per line, or "No warnings." They come from the
  * `notes` in the response of add-chart. */
-static void put_doubts(struct buf *out, struct span response)
+static void put_warnings(struct buf *out, struct span response)
 {
     struct json_scan scan;
     enum json_token token;
@@ -186,7 +186,7 @@ static void put_summary(struct buf *out, const struct draft *d)
     if (chart_areas(chart) > 0) {
         put_count(out, chart_areas(chart), "area", "\n");
     }
-    put_doubts(out, buf_span(&d->answer.json));
+    put_warnings(out, buf_span(&d->answer.json));
 }
 
 /* Implements `usher plan check`, which prints a plan's seat map and a summary. */

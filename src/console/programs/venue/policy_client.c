@@ -407,7 +407,7 @@ static bool deploy_rehearse(struct client *c, struct render *r, struct span bund
         (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
     } else {
         const struct span args[] = { buf_span(&report) };
-        (void)render_line_help_json(r, "rehearsal", args, 1, &lines, &rejected);
+        (void)call_line_help_with_json(r, "rehearsal", args, 1, &lines, &rejected);
         (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
     }
     bool interactive = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);

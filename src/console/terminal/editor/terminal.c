@@ -58,7 +58,7 @@ static unsigned char on_tab(EditLine *el, int key)
     if (client_complete(t->c->client, buf_span(&typed), &t->answer, &e) == 0) {
         (void)snprintf(width, sizeof width, "%d", t->size.ws_col);
         struct span args[] = { buf_span(&t->answer), buf_span(&typed), span_of(width) };
-        (void)render_line_help_json(t->c->render, "tab", args, 3, &t->insert, &t->show);
+        (void)call_line_help_with_json(t->c->render, "tab", args, 3, &t->insert, &t->show);
         terminal_nul_terminate(&t->insert);
         if (t->insert.len > 0 && el_insertstr(el, (char *)t->insert.data) == 0) {
             result = CC_REFRESH;
@@ -137,7 +137,7 @@ static void remember_statement(struct terminal *t, struct buf *statement)
         return;
     }
     struct buf where = BUF_INIT;
-    if (render_line_help(t->c->render, "keep", &text, 1, &where, NULL)) {
+    if (call_line_help(t->c->render, "keep", &text, 1, &where, NULL)) {
         terminal_nul_terminate(statement);
         add_to_history(t, (const char *)statement->data);
         if (t->path[0] != 0 && span_is(buf_span(&where), "file")) {
@@ -153,7 +153,7 @@ static bool run_history_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, count = BUF_INIT;
     HistEvent event;
-    bool is_history = render_line_help(t->c->render, "own", &line, 1, &verb, &count) &&
+    bool is_history = call_line_help(t->c->render, "own", &line, 1, &verb, &count) &&
                       span_is(buf_span(&verb), "history");
     if (is_history) {
         terminal_nul_terminate(&count);
@@ -182,7 +182,7 @@ static bool run_history_line(struct terminal *t, struct span line)
 static void warn_if_no_effect(struct terminal *t, const struct buf *statement)
 {
     struct span text = buf_span(statement);
-    if (render_line_help(t->c->render, "forgotten", &text, 1, &t->show, NULL)) {
+    if (call_line_help(t->c->render, "forgotten", &text, 1, &t->show, NULL)) {
         (void)fprintf(stderr, "%.*s\n", (int)t->show.len, (char *)t->show.data);
     }
 }
@@ -236,7 +236,7 @@ static bool has_edit_variable(struct terminal *t)
 static void run_edited(struct terminal *t, struct span text)
 {
     struct buf chunk = BUF_INIT;
-    if (render_line_help(t->c->render, "chunk", &text, 1, &chunk, NULL)) {
+    if (call_line_help(t->c->render, "chunk", &text, 1, &chunk, NULL)) {
         (void)printf("%.*s\n", (int)chunk.len, (char *)chunk.data);
         (void)fflush(stdout);
         handle_line(t, buf_span(&chunk));
@@ -254,7 +254,7 @@ static bool run_edit_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, file = BUF_INIT, text = BUF_INIT;
     bool is_edit = t->c->statement.len == 0 &&
-                   render_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
+                   call_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
                    span_is(buf_span(&verb), "edit") && !has_edit_variable(t);
     if (is_edit) {
         terminal_edit(t, buf_span(&file), &text);

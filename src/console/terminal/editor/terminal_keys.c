@@ -304,7 +304,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     size_t len = (size_t)(end - rest.data);
     struct buf bytes = BUF_INIT;
     if (t->question == NULL && t->c->statement.len == 0 &&
-        render_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &bytes)) {
+        call_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &bytes)) {
         terminal_nul_terminate(&bytes);
         len = (size_t)atoi((char *)bytes.data);
         *out = buf_span(&t->chunk);

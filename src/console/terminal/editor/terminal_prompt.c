@@ -50,7 +50,7 @@ bool terminal_update_prompt(struct terminal *t)
         /* The node has not sent prompt data yet. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
-        (void)render_line_help_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
+        (void)call_line_help_with_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
     }
     terminal_nul_terminate(&next);
     if (next.failed || (t->prompt.data != NULL && span_eq(buf_span(&next), buf_span(&t->prompt)))) {
@@ -60,7 +60,7 @@ bool terminal_update_prompt(struct terminal *t)
     buf_free(&t->prompt);
     t->prompt = next;
     struct span arg = buf_span(&t->prompt);
-    (void)render_line_help(c->render, "more", &arg, 1, &t->more, NULL);
+    (void)call_line_help(c->render, "more", &arg, 1, &t->more, NULL);
     terminal_nul_terminate(&t->more);
     return true;
 }
@@ -75,7 +75,7 @@ bool terminal_update_hint(struct terminal *t)
     buf_clear(&t->hint);
     if (t->question == NULL && t->c->statement.len == 0 && line.len > 0 &&
         li->cursor == li->lastchar && memchr(line.data, '\n', line.len) == NULL) {
-        (void)render_line_help(t->c->render, "hint", &line, 1, &t->hint, NULL);
+        (void)call_line_help(t->c->render, "hint", &line, 1, &t->hint, NULL);
     }
     int free_columns = t->size.ws_col - (int)t->prompt.len - (int)line.len - 4;
     bool color = getenv("NO_COLOR") == NULL;
@@ -183,7 +183,7 @@ void terminal_load_commands(struct terminal *t)
     buf_put(&t->commands_prompt, now.data, now.len);
     if (client_definitions(t->c->client, word, &json, &e) == 0) {
         struct span text = buf_span(&json);
-        (void)render_line_help_json(t->c->render, "define", &text, 1, NULL, NULL);
+        (void)call_line_help_with_json(t->c->render, "define", &text, 1, NULL, NULL);
     }
     buf_free(&json);
 }

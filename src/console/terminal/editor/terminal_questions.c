@@ -22,11 +22,11 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
     bool started = false, ok = true;
     while (ok) {
         struct span args[] = { buf_span(line), span_of("started") };
-        if (!render_line_help(t->c->render, "ask", args, started ? 2 : 1, &question,
-                              &default_value)) {
+        if (!call_line_help(t->c->render, "ask", args, started ? 2 : 1, &question,
+                            &default_value)) {
             break;
         }
-        (void)render_line_help(t->c->render, "asks_many", args, 1, &many, NULL);
+        (void)call_line_help(t->c->render, "asks_many", args, 1, &many, NULL);
         struct span answer;
         buf_put_str(&question, ": ");
         terminal_nul_terminate(&question);
@@ -41,7 +41,7 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
             ok = false;
         } else {
             struct span parts[] = { buf_span(line), answer, buf_span(&many) };
-            (void)render_line_help(t->c->render, "add", parts, many.len > 0 ? 3 : 2, &next, NULL);
+            (void)call_line_help(t->c->render, "add", parts, many.len > 0 ? 3 : 2, &next, NULL);
             struct buf old = *line;
             *line = next;
             next = old;
@@ -78,14 +78,14 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
 {
     struct buf before = BUF_INIT, question = BUF_INIT, plain = BUF_INIT;
     struct span arg = buf_span(line), answer = { "", 0 };
-    (void)render_line_help(t->c->render, "before", &arg, 1, &before, NULL);
+    (void)call_line_help(t->c->render, "before", &arg, 1, &before, NULL);
     bool none = span_is(buf_span(&before), "none");
     bool proceed = !span_is(buf_span(&before), "show") || show_dry_run(t, line);
     buf_free(&before);
     if (!proceed || none) {
         return proceed;
     }
-    if (render_line_help(t->c->render, "confirm", &arg, 1, &question, &plain)) {
+    if (call_line_help(t->c->render, "confirm", &arg, 1, &question, &plain)) {
         terminal_nul_terminate(&question);
         proceed = prompt_line(t, (char *)question.data, "", &answer) && answer.len > 0 &&
                   (answer.data[0] == 'y' || answer.data[0] == 'Y');
