@@ -40,9 +40,9 @@ describe("a plugin's folder", function()
     end)
 
     it("can be a shipped plugin, or a copy of one", function()
-        assert.matches("3 successes", run(0, "test", "sales-report"))
+        assert.matches("4 successes", run(0, "test", "sales-report"))
         run(0, "new", c.dir .. "/mine", "--from", "sales-report")
-        assert.matches("3 successes", run(0, "install", c.dir .. "/mine", "--yes"))
+        assert.matches("4 successes", run(0, "install", c.dir .. "/mine", "--yes"))
         -- The specs are part of neither bundle, so both are the same.
         assert.is_true(c:must(1, "install-plugin", "sales-report", "--yes").already)
     end)

@@ -1,48 +1,87 @@
 local test = require "usher.test"
 
+local POLICY = [[
+local rules = require "usher.rules"
+return policy { price = rules.price_zones { default = 2000 }, rules = { rules.max_per_customer(1) } }
+]]
+
 describe("ballot", function()
-    local function new_house(seed)
-        return test.house { rows = { "A stalls: ...." }, plugins = { "." }, seed = seed,
-            events = { gala = { attributes = { ballot = true } }, plain = {} } }
-    end
-
-    --- Returns the command line that enters a guest into the ballot for two tickets.
-    local function entry(name, email)
-        return ('enter-ballot gala %s 2 {"name":"%s","email":"%s@example.com"}'):format(name, name, email or name)
-    end
-
-    it("accepts one entry for each guest and each address", function()
-        local house = new_house()
-        house:as { guest = "ann" }:grants(entry "ann")
-        house:as { guest = "ann" }:refuses(entry("ann", "other"), { code = "DENIED" })
-        house:as { guest = "bob" }:refuses(entry("bob", "ANN"), { code = "DENIED" })
-        house:refuses((entry "cy":gsub("gala", "plain")), { code = "DENIED" })
+    local house
+    before_each(function()
+        house = test.house { policy = POLICY, rows = { "A: ..." },
+            events = { final = { attributes = { ballot = true } }, friendly = {} } }
+        house:install "."
     end)
 
-    it("keeps guests from buying around the ballot", function()
-        local ann = new_house():as { guest = "ann" }
-        ann:refuses("hold gala ann A1", "ballot/by_lot")
-        ann:grants "hold plain ann A1"
+    ---Returns the command line that enters a customer, by default with the address CUSTOMER@example.com.
+    ---@param customer string
+    ---@param email string?
+    ---@return string
+    local function entry(customer, email)
+        local line = [[enter-ballot final %s '{"email":"%s","consent":true}']]
+        return line:format(customer, email or customer .. "@example.com")
+    end
+
+    ---Enters the ballot as a guest.
+    ---@param customer string
+    local function enter(customer) house:as { guest = customer }:grants(entry(customer)) end
+
+    it("shows its form only for events with a ballot", function()
+        local form = house:grants("guest-forms final")[1]
+        assert.same({ "Enter the ballot", "Enter" }, { form.title, form.button })
+        assert.same({}, house:grants "guest-forms friendly")
+        house:refuses([[enter-ballot friendly ann '{"email":"ann@example.com"}']], { message = "no open ballot" })
     end)
 
-    it("books seats for random winners until the event is full", function()
-        local first = {}
-        for seed = 1, 20 do
-            local house = new_house(seed)
-            for _, name in ipairs { "ann", "bob", "cy" } do house:grants(entry(name)) end
-            local winners = house:grants "draw-ballot gala 3"
-            assert.is_true(#winners > 0 and #winners < 3)
-            local order = house:order(winners[1].order)
-            assert.same({ "booked", winners[1].email }, { order.status, order.contact.email })
-            first[winners[1].name] = true
-        end
-        assert.same({ ann = true, bob = true, cy = true }, first)
+    it("accepts one entry for each address", function()
+        house:as { guest = "ann" }:grants(entry "ann", { message = "You are in the ballot." })
+        house:as { guest = "bob" }:refuses(entry("bob", "ANN@example.com"), { code = "CONFLICT" })
+    end)
+
+    it("accepts entries only from guests", function()
+        house:refuses(entry "ann", { message = "in the shop" })
+    end)
+
+    it("stops only guests from buying directly", function()
+        local guest = house:as { guest = "ann" }
+        guest:refuses("hold final ann A1", "ballot/ballot-only")
+        guest:refuses("wait final ann 1", "ballot/ballot-only")
+        guest:grants "hold friendly ann A1"
+        guest:refuses("set-seats $ann final:A1", "ballot/ballot-only")
+        house:grants "book final bob A1"
+    end)
+
+    it("books an unpaid ticket for each winner, and draws no entry twice", function()
+        enter "ann"
+        enter "bob"
+        local first, second = house:grants "draw-ballot final 1", house:grants "draw-ballot final 5"
+        assert.same({ 1, 1 }, { #first, #second })
+        assert.not_equal(first[1].email, second[1].email)
+        local order = house:order(first[1].order)
+        assert.same({ "booked", 2000, first[1].email }, { order.status, order.balance, order.contact.email })
+        house:as { guest = "ann" }:refuses(entry "ann", { code = "CONFLICT" })
+    end)
+
+    it("skips an entry that a rule rejects", function()
+        house:grants "book final ann A1"
+        enter "ann"
+        enter "bob"
+        local winners = house:grants "draw-ballot final 2"
+        assert.same({ 1, "bob@example.com" }, { #winners, winners[1].email })
+    end)
+
+    it("stops when the seats run out", function()
+        for i = 1, 1100 do enter("c" .. i) end
+        assert.equal(3, #house:grants "draw-ballot final 10")
+        house:refuses("draw-ballot final 1", { code = "TAKEN" })
     end)
 
     it("erases the entries of a forgotten customer", function()
-        local house = new_house()
-        house:grants(entry "ann")
+        enter "ann"
+        enter "anna"
         house:grants "forget ann"
-        assert.same({}, house:grants("plugin-keys ballot").keys)
+        assert.is_nil(house:plugin_data("ballot", "entry final ann@example.com"))
+        assert.is_nil(house:plugin_data("ballot", "by ann final ann@example.com"))
+        assert.equal("anna@example.com", house:grants("draw-ballot final 2")[1].email)
     end)
 end)

@@ -1,78 +1,93 @@
---- Sells an event by lot. Guests enter on the page of each event that has the attribute `ballot`, and cannot buy its
---- seats themselves. `draw-ballot` books the best seats for the winners, who pay later. Remove the attribute to sell
---- the remaining seats as usual.
----
---- An entry has three keys: `entry/CUSTOMER/EVENT` holds it, `email/EVENT/ADDRESS` prevents a second one, and
---- `lot/EVENT/NUMBER` orders the entries at random until they are drawn.
-local DRAW_MAX = 50 -- The number of winners that fits one transaction.
+-- Sells the events that have the attribute `ballot` by lot. Guests enter in the shop, and staff draw the winners.
+-- The key "entry EVENT EMAIL" holds an entry, and "by CUSTOMER EVENT EMAIL" lets `forget` find it.
 
-local function has_ballot(_, event) return event.attributes.ballot and true or false end
+---Lists all keys with a prefix. One call of `tx:keys` returns at most 1,000.
+---@param tx Tx
+---@param prefix string
+---@return string[]
+local function all_keys(tx, prefix)
+    local keys = {}
+    repeat
+        local page = tx:keys(prefix, keys[#keys])
+        table.move(page, 1, #page, #keys + 1, keys)
+    until #page == 0
+    return keys
+end
 
 local enter = command {
-    name = "enter-ballot", summary = "Enter the ballot",
-    args = { { "event", "event" }, { "customer", "customer" }, { "tickets", { "1", "2" } }, { "contact", "json" } },
+    name = "enter-ballot", group = "orders", summary = "Enter the ballot for an event",
+    args = { { "event", "event" }, { "customer", "customer" }, { "contact", "json", help = "the name and email" } },
     guest = {
-        args = { "event", "tickets" }, customer = "customer", contact = "contact",
-        form = { button = "Enter", labels = { tickets = "Number of tickets" }, show = has_ballot },
+        args = { "event" }, customer = "customer", contact = "contact",
+        form = { title = "Enter the ballot", button = "Enter",
+            show = function(_, event) return event.attributes.ballot end },
     },
     run = function(tx, req)
-        if not has_ballot(tx, req.event) then deny "This event has no ballot." end
-        local contact, event = json.decode(req.contact), req.event.id
-        local key = ("entry/%s/%s"):format(req.customer, event)
-        local entry = { customer = req.customer, tickets = tonumber(req.tickets),
-            contact = { name = contact.name, email = contact.email, language = contact.language },
-            email_key = ("email/%s/%s"):format(event, contact.email:lower()),
-            lot_key = ("lot/%s/%016d"):format(event, tx:random(1 << 52)) }
-        if tx:get(key) or tx:get(entry.email_key) then deny "You have already entered this ballot." end
-        tx:set(key, entry)
-        tx:set(entry.email_key, true)
-        tx:set(entry.lot_key, key)
-        return { message = "You are in the ballot. Good luck!" }
+        if not req.event.attributes.ballot or req.event.status ~= "open" then deny "This event has no open ballot." end
+        -- Only a guest's contact details have been validated, and invalid ones would make the draw fail.
+        if not tx.user.guest then deny "Please enter the ballot in the shop." end
+        local contact = json.decode(req.contact)
+        contact.consent = nil -- `tx:set_contact` does not accept this field.
+        local id = req.event.id .. " " .. contact.email:lower()
+        if tx:get("entry " .. id) then deny { code = "CONFLICT", message = "This address has already entered." } end
+        tx:set("entry " .. id, { customer = req.customer, contact = contact })
+        tx:set(("by %s %s"):format(req.customer, id), "entry " .. id)
+        return { message = "You are in the ballot." }
     end,
 }
 
 local draw = command {
-    name = "draw-ballot", summary = "Book seats for the next winners of a ballot", access = "operator",
-    args = { { "event", "event" }, { "winners", "int", help = "how many entries to draw, at most " .. DRAW_MAX } },
+    name = "draw-ballot", group = "orders", access = "operator", example = "draw-ballot 1 50",
+    summary = "Draw winners, and book one numbered seat for each, unpaid",
+    args = { { "event", "event" }, { "winners", "int", help = "the most winners to draw" } },
     run = function(tx, req)
-        if req.winners < 1 or req.winners > DRAW_MAX then
-            deny { code = "BADARG", message = ("draw 1 to %d winners at a time"):format(DRAW_MAX) }
-        end
-        local winners = json.list {}
-        for _, lot in ipairs(tx:keys(("lot/%s/"):format(req.event.id), nil, req.winners)) do
-            local entry = tx:get(tx:get(lot))
-            local seats = tx:best { event = req.event, count = entry.tickets, customer = entry.customer }
-            if not seats then break end -- This entry stays first, in case seats become free.
-            local order = tx:take { customer = entry.customer, seats = seats, hold = true }
-            tx:set_contact(order, entry.contact)
-            tx:confirm(order, { unpaid = true })
-            tx:set(lot, nil)
-            winners[#winners + 1] = { order = order.id, name = entry.contact.name, email = entry.contact.email }
+        if req.winners < 1 then deny { code = "BADARG", message = "the number of winners must be at least 1" } end
+        local keys, winners = all_keys(tx, "entry " .. req.event.id .. " "), json.list {}
+        while #winners < req.winners and #keys > 0 do
+            local key = table.remove(keys, tx:random(#keys))
+            local entry = tx:get(key)
+            if not entry.won then
+                local seats, reason, rejected = tx:best { event = req.event, customer = entry.customer, count = 1 }
+                if seats then
+                    -- Holding first lets the `booked` hooks of other plugins see the contact details.
+                    local order = tx:take { customer = entry.customer, seats = seats, hold = true }
+                    order = tx:confirm(tx:set_contact(order, entry.contact), { unpaid = true })
+                    tx:set(key, { won = true })
+                    winners[#winners + 1] = { order = order.id, customer = entry.customer, email = entry.contact.email }
+                elseif not rejected then
+                    -- A rule that rejects one customer skips that entry, but a lack of seats ends the draw.
+                    if #winners == 0 then return nil, reason, "TAKEN" end
+                    break
+                end
+            end
         end
         return winners
     end,
 }
 
---- Rejects a guest's request for seats at an event that is sold by ballot.
-local function only_by_lot(tx, ask)
-    if tx.user.guest and has_ballot(tx, ask.event) then return nil, { message = "This event is sold by ballot." } end
-    return true
-end
-
---- Deletes a customer's ballot entries, and returns whether there were any.
-local function forget(tx, customer)
-    local keys = tx:keys(("entry/%s/"):format(customer))
-    for _, key in ipairs(keys) do
-        local entry = tx:get(key)
-        for _, one in ipairs { key, entry.email_key, entry.lot_key } do tx:set(one, nil) end
-    end
-    return #keys > 0
-end
+local ballot_only = rule {
+    name = "ballot-only", on = { "take", "reseat", "wait" },
+    check = function(tx, ask)
+        -- Rules do not see the user of the waiting list, so the list is closed to everyone.
+        local bypasses = ask.verb == "wait" or ask.waiting or (tx.user.guest and #ask.gains > 0)
+        if bypasses and ask.event.attributes.ballot then deny "Tickets for this event are sold by ballot." end
+        return true
+    end,
+}
 
 return plugin {
-    name = "ballot", version = "1.0", summary = "Lets guests enter a ballot for an event's seats",
+    name = "ballot", version = "1.0", summary = "Sells tickets by ballot",
     needs = { tx = { "take", "set_contact", "confirm" } },
     commands = { enter, draw },
-    rules = { rule { name = "by_lot", check = only_by_lot } },
-    hooks = { forget = forget },
+    rules = { ballot_only },
+    hooks = {
+        forget = function(tx, customer)
+            local keys = all_keys(tx, "by " .. customer .. " ")
+            for _, key in ipairs(keys) do
+                tx:set(tx:get(key), nil)
+                tx:set(key, nil)
+            end
+            return #keys > 0
+        end,
+    },
 }

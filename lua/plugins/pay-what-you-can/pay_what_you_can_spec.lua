@@ -3,24 +3,27 @@ local test = require "usher.test"
 describe("pay-what-you-can", function()
     local house
     before_each(function()
-        house = test.house { rows = { "A stalls: ...." }, plugins = { { ".", { minimum = 500 } } },
-            policy = "return policy { price = function() return 2000 end }",
-            events = { open = { attributes = { pay_what_you_can = true }, currency = "EUR" },
-                fixed = { currency = "EUR" } } }
+        house = test.house { rows = { "A: ...." }, areas = { FLOOR = 10 }, events = { play = { currency = "EUR" } },
+            policy = "return policy { price = function() return 2000 end }" }
+        house:install(".", { min = 300, max = 5000 })
     end)
 
-    it("prices a guest's hold again when they name their price", function()
-        local ann = house:as { guest = "ann" }
-        ann:grants("hold open ann A1 A2", { price = 4000 })
-        ann:grants('set-answers $ann {"own_price":700}', { price = 1400 })
-        house:grants("confirm $ann", { price = 1400 })
+    it("charges the regular price until the buyer names one", function()
+        house:grants("hold play ann A1 FLOOR*2", { price = 6000 })
+        house:grants([[set-answers $ann '{"ticket_price":700}']], { price = 2100 })
+        house:grants("confirm $ann", { price = 2100 })
     end)
 
-    it("rejects less than the minimum", function()
-        house:refuses('book open ann A1 --answers {"own_price":499}', { code = "DENIED", message = "5.00 EUR" })
+    it("accepts the bounds, and rejects prices beyond them", function()
+        local book = [[book play ann %s --answers '{"ticket_price":%d}']]
+        house:refuses(book:format("A1", 299), { message = "from 3.00 EUR to 50.00 EUR" })
+        house:refuses(book:format("A1", 5001), { message = "from 3.00 EUR to 50.00 EUR" })
+        house:grants(book:format("A1", 300), { price = 300 })
+        house:grants(book:format("A2", 5000), { price = 5000 })
     end)
 
-    it("leaves other events alone, also in the same order", function()
-        house:grants('book open ann A1 fixed:A1 --answers {"own_price":500}', { price = 2500 })
+    it("works for an event without a currency", function()
+        house:grants [[add-event bare '[{"row":"A","seats":2}]']]
+        house:refuses([[book bare ann A1 --answers '{"ticket_price":1}']], { message = "from 300 to 5000." })
     end)
 end)

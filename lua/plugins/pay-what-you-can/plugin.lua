@@ -1,23 +1,34 @@
---- Lets buyers choose the price of their tickets for each event that has the attribute `pay_what_you_can`. A buyer who
---- gives no answer pays the policy's price.
+-- Lets the buyer name the price per ticket at the checkout. Without an answer, the policy's price applies.
+-- The policy must have a `price`, because a plugin can only adjust prices.
 local money = require "usher.money"
 
-local function applies(_, event) return event.attributes.pay_what_you_can and true or false end
+---Returns the price that the buyer has named, and rejects one that is out of bounds.
+---@param tx Tx
+---@param ask Ask
+---@param place Place
+---@param regular integer The price so far.
+---@return integer
+local function named_price(tx, ask, place, regular)
+    local named, bounds, currency = ask.answers.ticket_price, tx.plugin.settings, place.event.currency
+    -- The shop holds the seats before it asks.
+    if not named then return regular end
+    -- A question's own `min` and `max` are constants, so they cannot come from the settings.
+    if named < bounds.min or named > bounds.max then
+        deny(("Please name a price from %s to %s."):format(
+            money.format(bounds.min, currency), money.format(bounds.max, currency)))
+    end
+    return named
+end
 
 return plugin {
-    name = "pay-what-you-can", version = "1.0", summary = "Lets buyers choose what they pay",
-    settings = { minimum = { "int", default = 100, min = 0, help = "the lowest price of a ticket, in minor units" } },
-    questions = {
-        { "own_price", "amount", show = applies,
-            label = { en = "What can you pay per ticket?", de = "Was können Sie pro Ticket zahlen?",
-                es = "¿Cuánto puede pagar por entrada?", fr = "Combien pouvez-vous payer par billet ?" } },
+    name = "pay-what-you-can", version = "1.0", summary = "Lets buyers name the price of their tickets",
+    settings = {
+        min = { "int", default = 500, min = 0, help = "the lowest price per ticket, in minor units" },
+        max = { "int", default = 10000, min = 0, help = "the highest price per ticket, in minor units" },
     },
-    price = function(tx, ask, place, price)
-        local offer, minimum = ask.answers.own_price, tx.plugin.settings.minimum
-        if not offer or not applies(tx, place.event) then return price end
-        if offer < minimum then
-            deny(("Please pay at least %s per ticket."):format(money.format(minimum, place.event.currency)))
-        end
-        return offer
-    end,
+    questions = {
+        { "ticket_price", "amount", label = "What can you pay per ticket?",
+            help = "Leave this empty to pay the regular price." },
+    },
+    price = named_price,
 }

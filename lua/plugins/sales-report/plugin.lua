@@ -1,61 +1,77 @@
---- Adds a page to the box office that shows the sales of each event in a period.
+-- Shows staff the tickets sold for each event in a period, as a page in the menu of the box office.
 local html = require "usher.html"
 local money = require "usher.money"
 
-local PAGE = html.template [[
+-- The template escapes every value, so an event's title or a query cannot add markup to the page.
+local render = html.template [[
 <!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Sales</title>
-<link rel="icon" href="data:,">
-<link rel="stylesheet" href="../../page/shared/style.css">
+<title>Sales report</title>
 <link rel="stylesheet" href="page/report.css">
-<main class="stack">
-<p><a href="../../staff">Back to the box office</a></p>
-<h1>Sales</h1>
-<form class="line">
-<label>From <input type="date" name="from" value="{{from}}" required></label>
-<label>To <input type="date" name="to" value="{{to}}" required></label>
-<button class="primary">Show</button>
+<main>
+<h1>Sales report</h1>
+<form>
+    <label>From <input type="date" name="from" value="{{from?}}"></label>
+    <label>To <input type="date" name="to" value="{{to?}}"></label>
+    <button>Show</button>
 </form>
-{{#problem}}<p class="note bad" role="alert">{{problem}}</p>{{/problem}}
-{{^problem}}<table>
-<thead><tr><th>Event</th><th>Tickets</th><th>Sales</th></tr></thead>
-<tbody>{{#rows}}<tr><td>{{title}}</td><td>{{tickets}}</td><td>{{total}}</td></tr>{{/rows}}
-{{^rows}}<tr><td>Nothing was sold in this period.</td></tr>{{/rows}}</tbody>
-<tfoot>{{#totals}}<tr><th>Total</th><td>{{tickets}}</td><td>{{total}}</td></tr>{{/totals}}</tfoot>
-</table>{{/problem}}
+<p>An empty date means today. Cancellations count on the day on which they were made.</p>
+{{#problem}}<p role="alert">{{problem}}</p>{{/problem}}
+{{^problem}}
+<table>
+    <thead><tr><th>Event</th><th>Tickets</th><th>Total</th></tr></thead>
+    <tbody>
+        {{#events}}<tr><td>{{title}}</td><td>{{tickets}}</td><td>{{total}}</td></tr>{{/events}}
+        {{^events}}<tr><td colspan="3">Nothing was sold in this period.</td></tr>{{/events}}
+    </tbody>
+    <tfoot>{{#totals}}<tr><th>All events</th><td>{{tickets}}</td><td>{{total}}</td></tr>{{/totals}}</tfoot>
+</table>
+{{/problem}}
 </main>
+</html>
 ]]
 
-local DAY_MS = 86400000
-
---- Returns the rows of the command `sales` as the page shows them, or nil and a message.
-local function sales(from, to, by)
-    local rows, problem = usher.sales { from = from, to = to, by = by }
-    for _, row in ipairs(rows or {}) do
-        local event = row.event and usher.event { row.event } -- The ledger outlives a removed event.
-        row.title = event and event.attributes.title or row.event
-        row.total = money.format(row.total, row.currency)
-    end
-    return rows, problem
+---Returns an event's title, or its ID if it has no title or has been removed.
+---@param id string
+---@return string
+local function title_of(id)
+    local event = usher.event { id }
+    local title = event and event.attributes and event.attributes.title
+    return type(title) == "string" and title or id
 end
 
---- Serves the sales page for the period in the query, or else for the last `days` days.
-local function show(ctx, req)
-    local from = req.query.from or date(now() - ctx.settings.days * DAY_MS).date
-    local to = req.query.to or date(now() + DAY_MS).date -- This includes today in every time zone.
-    local rows, problem = sales(from, to, "event")
-    local totals = rows and assert(sales(from, to, "currency"))
-    return { status = rows and 200 or 400,
-        html = PAGE { from = from, to = to, rows = rows, totals = totals, problem = problem } }
+---Converts the response of `sales` to the rows of the template.
+---@param groups table[]
+---@return { title: string?, tickets: integer, total: string }[]
+local function rows_of(groups)
+    local rows = {}
+    for i, group in ipairs(groups) do
+        rows[i] = { title = group.event and title_of(group.event), tickets = group.tickets,
+            total = money.format(group.total, group.currency) }
+    end
+    return rows
+end
+
+---Serves the report for the days from `from` to `to` in the query.
+---@param req RouteRequest
+---@return RouteResponse
+local function report(_, req)
+    -- A browser sends an empty field as "", which `sales` would reject.
+    local from = req.query.from ~= "" and req.query.from or nil
+    local to = req.query.to ~= "" and req.query.to or nil
+    local events, problem, code = usher.sales { from = from, to = to, by = "event" }
+    if code == "BADARG" then return { status = 400, html = render { from = from, to = to, problem = problem } } end
+    assert(events, problem)
+    local totals = assert(usher.sales { from = from, to = to, by = "currency" })
+    return { html = render { from = from, to = to, events = rows_of(events), totals = rows_of(totals) } }
 end
 
 return plugin {
-    name = "sales-report", version = "1.0", summary = "Shows the sales of each event in the box office",
-    settings = { days = { "int", default = 30, min = 0, max = 3660, help = "how many days the report looks back" } },
-    needs = { commands = { "usher:sales", "usher:lookup-orders", "event" } }, -- `sales` calls `lookup-orders`.
-    routes = { { "GET", "/", access = "operator", run = show } },
-    page = { menu = { { "Sales", "/" } } },
+    name = "sales-report", version = "1.0", summary = "Shows staff the sales of each event",
+    -- The command `sales` calls `lookup-orders` on behalf of this plugin.
+    needs = { commands = { "event", "usher:sales", "usher:lookup-orders" } },
+    routes = { { "GET", "/", access = "operator", run = report } },
+    page = { menu = { { "Sales report", "/" } } },
 }

@@ -25,7 +25,6 @@ async function shop(page, { open, command }) {
     await page.getByText("Take the tram.").waitFor();
 
     await open(page, "/events/2");
-    await page.getByLabel("Number of tickets").selectOption("2");
     await giveContact(page);
     await page.getByRole("button", { name: "Enter", exact: true }).click();
     await page.locator("main").getByText("You are in the ballot.").waitFor();
@@ -78,9 +77,9 @@ async function boxOffice(page, { open, command }) {
     await page.getByRole("dialog").getByRole("button", { name: "Disable" }).click();
     await card.getByRole("button", { name: "Enable" }).waitFor();
 
-    await page.getByRole("navigation").getByRole("link", { name: "Sales" }).click();
+    await page.getByRole("navigation").getByRole("link", { name: "Sales report" }).click();
     await page.getByRole("row", { name: "<img src=x> Hamlet 2 14.00 EUR" }).waitFor();
-    await page.getByRole("row", { name: "Total 4 54.00 EUR" }).waitFor();
+    await page.getByRole("row", { name: "All events 3 34.00 EUR" }).waitFor();
     await inspect(page, "sales");
 }
 
