@@ -10,7 +10,7 @@ local M = {}
 ---@field order? string The argument that must be the guest's own order. The transaction checks this.
 ---@field held? boolean That order must be a hold.
 ---@field contact? string The argument, of type `json`, that receives the guest's validated name and email address. The
---- guest must send them as `contact`.
+--- guest must send them as `contact`, with `"consent": true`.
 ---@field form? GuestForm Shows the command in the shop: on the order's page if it has `order`, and otherwise on the
 --- event's page.
 ---@field reserves? boolean The requested seats count toward the limits of the guest's IP address.

@@ -26,7 +26,8 @@ local M = {}
 ---@field leaves Place[] The places at this event that a move or a swap gives up.
 ---@field order? Order The existing order that the request changes.
 ---@field customer string The customer who will own the order. For `give`, `order.customer` is the previous owner.
----@field user User The user who sent the request.
+---@field user User The user who sent the request. For a request or an offer of the waiting list, this is an anonymous
+--- user who has no roles and is not marked as a guest.
 ---@field codes table<string, true> The codes given with `--code`, either now or when the order was created.
 ---@field answers table<string, any> The answers to the order's questions, with the defaults for those not answered.
 ---@field metadata? string The request's metadata, as JSON text.
