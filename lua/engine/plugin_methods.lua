@@ -10,8 +10,8 @@ return {
     --- Every plugin has these methods. They only read, or change what belongs to the plugin.
     ---@type table<string, true>
     granted = set_of [[
-        attempt best chart chart_plan charts code_applied codes count each_order enqueue event events judge ledger near
-        order order_field orders random raw rulesets seats_view single ticket tickets used within
+        attempt best chart chart_plan charts code_applied codes count each_order enqueue event events events_by_start
+        judge ledger near order order_field orders random raw rulesets seats_view single ticket tickets used within
     ]],
     --- A plugin has these methods if it lists them in `needs.tx`.
     ---@type table<string, true>

@@ -48,6 +48,7 @@ struct store {
     struct event_object **events; /* Indexed by event number. */
     uint32_t events_cap, next_event, events_total;
     uint32_t event_first, event_last;
+    uint64_t events_sum; /* See store_events_hash(). */
     struct tree_node *charts, *kv, *blobs;
     const struct kv_node *kv_newest; /* The most recently set key, or NULL. It is a lookup cache. */
     uint64_t charts_total, kv_total;

@@ -66,6 +66,8 @@ local routes = {
         response = "Layout", cached = true },
     { "GET", "/shop/events/{event}/stream", "shopGetChanges", summary = "Follow the changes to an event's seats",
         description = STREAM, stream = true },
+    { "GET", "/shop/pictures/{name}", "shopGetPicture", summary = "Get the picture of a published production",
+        media = "image/*" },
     { "GET", "/shop/orders", "shopGetOrders", summary = "List the guest's held, booked and cancelled orders",
         response = "Orders", command = "orders", arguments = "after min_index", cached = true, paged = true },
     { "GET", "/shop/orders/{order}", "shopGetOrder", summary = "Get an order", response = "GuestOrder|OrderSummary",

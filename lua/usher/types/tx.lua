@@ -59,6 +59,21 @@ function Tx:each_order(filter) end
 ---@return Event[] events The events.
 function Tx:events(after, limit) end
 
+--- The options of `tx:events_by_start`.
+---@class StartFilter
+---@field from? integer Begin at this start time. Backwards, begin before it.
+---@field after? Event|string Begin after this event instead, to get the next page.
+---@field ends_after? integer Omit events that have ended by this time. An event lasts for the minutes in its attribute
+--- `duration`, or else for three hours.
+---@field backwards? boolean List the latest event first.
+---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
+
+--- Lists events by their start time. Events without one come last. The list is indexed, so past events do not slow it
+--- down.
+---@param filter StartFilter Selects the events.
+---@return Event[] events The events.
+function Tx:events_by_start(filter) end
+
 --- Lists the IDs of seating charts in sorted order.
 ---@param after? string Start after this ID.
 ---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.

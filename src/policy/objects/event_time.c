@@ -3,18 +3,23 @@
 #include "policy/objects/event_time.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_read.h"
 
-#define START_MIN_MS (-62167219200000.0) /* Start times are limited to the years 0 to 9999. */
-#define START_MAX_MS 253402300799999.0
+#define START_MIN_MS             (-62167219200000.0) /* Start times are limited to the years 0 to 9999. */
+#define START_MAX_MS             253402300799999.0
+/* ends_at() in lua/engine/sale_dates.lua must use the same limit and default. */
+#define DURATION_MINUTES_MAX     1e9
+#define DURATION_MINUTES_DEFAULT 180
 
 struct time_attributes {
     char start[128]; /* "" unless the attribute `start` is a string. */
     char zone[TIME_ZONE_NAME_BYTES];
     bool numeric; /* The attribute `start` is an integer within the limits. */
     int64_t start_ms;
+    double minutes; /* The attribute `duration`, or 0 if it is not a number. */
 };
 
 /* Copies a string value. Any other value, or one that does not fit, gives "". */
@@ -38,7 +43,19 @@ static void read_start(const struct json_scan *s, enum json_token token,
     out->start_ms = out->numeric ? (int64_t)ms : 0;
 }
 
-/* Extracts `start` and `zone` from an event's JSON attributes. */
+/* Returns a JSON number, or a string that contains one, as a number. Any other value gives 0. */
+static double read_number(const struct json_scan *s, enum json_token token)
+{
+    char text[32], *end;
+    if (token == JSON_INT || token == JSON_FLOAT) {
+        return token == JSON_INT ? (double)s->integer : s->number;
+    }
+    copy_string(s, token, text, sizeof text);
+    double number = strtod(text, &end);
+    return *end == 0 ? number : 0;
+}
+
+/* Extracts `start`, `zone` and `duration` from an event's JSON attributes. */
 static void read_attributes(struct span json, struct time_attributes *out)
 {
     struct json_scan s;
@@ -47,12 +64,15 @@ static void read_attributes(struct span json, struct time_attributes *out)
     bool more = json.len > 0 && json_next(&s) == JSON_OBJECT;
     while (more && json_next(&s) == JSON_KEY) {
         bool is_start = span_is(s.text, "start"), is_zone = span_is(s.text, "zone");
+        bool is_duration = span_is(s.text, "duration");
         const char *from = s.p;
         enum json_token token = json_next(&s);
         if (is_start) {
             read_start(&s, token, out);
         } else if (is_zone) {
             copy_string(&s, token, out->zone, sizeof out->zone);
+        } else if (is_duration) {
+            out->minutes = read_number(&s, token);
         }
         more = json_skip(&s, token, from, &raw);
     }
@@ -70,6 +90,9 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
         rc = time_zone_parse(span_of(given.start), SPAN_EMPTY, &time, NULL);
     }
     *out = (struct event_time){ .known = rc == 0, .start_ms = time.utc_ms };
+    bool has_duration = given.minutes > 0 && given.minutes <= DURATION_MINUTES_MAX;
+    out->end_ms =
+        time.utc_ms + (int64_t)((has_duration ? given.minutes : DURATION_MINUTES_DEFAULT) * 60000);
     const struct span zones[] = { span_of(given.zone), time.zone,
                                   span_of(venue_zone != NULL ? venue_zone : "") };
     for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {

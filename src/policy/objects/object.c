@@ -11,6 +11,7 @@
 
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
+#include "store/event_catalog.h"
 
 /* The object cache is discarded between calls once it has more entries than this. */
 #define OBJECTS_KEPT 4096
@@ -200,11 +201,24 @@ const struct event *object_event(lua_State *L, int index)
     return vm_event(L, object_check(L, index, OBJECT_EVENT)->event);
 }
 
+bool vm_may_see_event(lua_State *L, const struct event *ev)
+{
+    const struct policy_user *user = vm_of(L)->user;
+    return user == NULL || (user->access >= ACCESS_OPERATOR && user->guest == NULL) ||
+           !event_is_draft(ev);
+}
+
+const struct event *vm_find_event(lua_State *L, struct span id)
+{
+    const struct event *ev = store_event(vm_store(L), id);
+    return ev != NULL && vm_may_see_event(L, ev) ? ev : NULL;
+}
+
 const struct event *vm_check_event(lua_State *L, int index)
 {
     if (lua_type(L, index) == LUA_TSTRING) {
         struct span id = vm_to_span(L, index);
-        const struct event *ev = store_event(vm_store(L), id);
+        const struct event *ev = vm_find_event(L, id);
         if (ev == NULL) {
             vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", (int)id.len, id.data);
         }

@@ -56,6 +56,10 @@ const char *object_kind_name(int kind);
  * until the next effect. */
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
+/* Returns whether the current user may know that the event exists. Only operators see drafts. */
+bool vm_may_see_event(lua_State *L, const struct event *ev);
+/* Returns the event with this ID, or NULL if there is none that the current user may see. */
+const struct event *vm_find_event(lua_State *L, struct span id);
 const struct order *object_order(lua_State *L, int index);
 /* These functions look up an event by number or an order by ID, and raise NOTFOUND if it is
  * missing. */

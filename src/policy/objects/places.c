@@ -184,7 +184,7 @@ static void append_seat_argument(lua_State *L, struct place_list *list, const st
 {
     uint32_t number = 0;
     if (w->event.len > 0) {
-        ev = store_event(vm_store(L), w->event);
+        ev = vm_find_event(L, w->event);
         if (ev == NULL) {
             vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", TRUNCATED_ARG(w->event));
         }

@@ -51,7 +51,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     case ARG_TIME: lua_pushinteger(L, call_time_ms(v, vm_of(L)->now_ms)); break;
     case ARG_BOOL: lua_pushboolean(L, v->number != 0); break;
     case ARG_EVENT: {
-        const struct event *ev = store_event(s, v->text);
+        const struct event *ev = vm_find_event(L, v->text);
         if (ev == NULL) {
             reject_missing(L, "event", v->text);
             return;

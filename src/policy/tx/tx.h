@@ -47,6 +47,7 @@ int tx_chart_put(lua_State *L);
 int tx_event_rechart(lua_State *L);
 int tx_chart_remove(lua_State *L);
 int tx_chart_plan(lua_State *L);
+int tx_events_by_start(lua_State *L);
 int tx_swap(lua_State *L);
 int tx_give(lua_State *L);
 

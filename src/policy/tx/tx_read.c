@@ -12,7 +12,7 @@
 static int tx_event(lua_State *L)
 {
     object_check_tx(L);
-    const struct event *ev = store_event(vm_store(L), vm_check_span(L, 2, "the event's id"));
+    const struct event *ev = vm_find_event(L, vm_check_span(L, 2, "the event's id"));
     if (ev == NULL) {
         lua_pushnil(L);
     } else {
@@ -356,9 +356,11 @@ static int tx_events(lua_State *L)
     }
     lua_newtable(L);
     lua_json_mark_list(L);
-    for (lua_Integer i = 1; i <= limit && (ev = store_event_next(vm_store(L), ev)) != NULL; i++) {
-        object_push_event(L, ev);
-        lua_rawseti(L, -2, i);
+    for (lua_Integer i = 1; i <= limit && (ev = store_event_next(vm_store(L), ev)) != NULL;) {
+        if (vm_may_see_event(L, ev)) {
+            object_push_event(L, ev);
+            lua_rawseti(L, -2, i++);
+        }
     }
     return 1;
 }
@@ -389,10 +391,21 @@ static int tx_raw(lua_State *L)
 }
 
 const luaL_Reg tx_read_methods[] = {
-    { "raw", tx_raw },       { "event", tx_event },           { "order", tx_order },
-    { "chart", tx_chart },   { "settings", tx_settings },     { "rulesets", tx_rulesets },
-    { "count", tx_count },   { "random", tx_random },         { "orders", tx_orders },
-    { "keys", tx_keys },     { "key_at", tx_key_at },         { "events", tx_events },
-    { "charts", tx_charts }, { "each_order", tx_each_order }, { "tickets", tx_tickets },
+    { "raw", tx_raw },
+    { "event", tx_event },
+    { "order", tx_order },
+    { "chart", tx_chart },
+    { "settings", tx_settings },
+    { "rulesets", tx_rulesets },
+    { "count", tx_count },
+    { "random", tx_random },
+    { "orders", tx_orders },
+    { "keys", tx_keys },
+    { "key_at", tx_key_at },
+    { "events", tx_events },
+    { "charts", tx_charts },
+    { "each_order", tx_each_order },
+    { "tickets", tx_tickets },
+    { "events_by_start", tx_events_by_start },
     { NULL, NULL },
 };

@@ -126,6 +126,12 @@ struct code_effects {
     enum hidden_codes hiding;
 };
 
+/* The events in the order of their start times. Private state of tx/tx_schedule.c. */
+struct schedule {
+    struct buf entries;
+    uint64_t events_hash; /* The value of store_events_hash() for which `entries` is valid. */
+};
+
 struct policy {
     struct sandbox sb;           /* Must be the first member, because vm_of() casts to it. */
     struct random random;        /* Source of order IDs and tx:random. */
@@ -143,6 +149,7 @@ struct policy {
     struct job_counters jobs;
     struct unhooked_split unhooked_split;
     struct code_effects code_effects;
+    struct schedule schedule;
 
     /* The remaining fields describe the call being evaluated. */
     uint64_t epoch;          /* Incremented for each call, which invalidates older objects. */

@@ -72,6 +72,9 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
         mem_free(r);
         return NULL;
     }
+    if (access >= ACCESS_OPERATOR) {
+        watch_include_drafts(r->watch);
+    }
     return r;
 }
 
@@ -226,10 +229,26 @@ static enum event_update_kind deliver_change(struct event_reader *r, struct even
     return change.removed ? UPDATE_REMOVED : UPDATE_CHANGE;
 }
 
+/* Returns whether the event is a draft that the reader may not see. If so, it sets out->error to
+ * the error for an event that does not exist. */
+static bool is_hidden(struct event_reader *r, struct event_update *out)
+{
+    if (r->access >= ACCESS_OPERATOR || !event_state_is_draft(r->service, event_of(r))) {
+        return false;
+    }
+    static _Thread_local struct error missing;
+    (void)error_set(&missing, ERR_NOTFOUND, "there is no event '%.*s'", SPAN_ARG(event_of(r)));
+    out->error = &missing;
+    return true;
+}
+
 enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out)
 {
     enum event_update_kind update = UPDATE_NONE;
     watch_pause(r->watch, false);
+    if (is_hidden(r, out)) {
+        return UPDATE_FAILED;
+    }
     while (update == UPDATE_NONE) {
         release_state(&r->delivered);
         if (r->state != NULL) {

@@ -34,6 +34,8 @@ struct event_state {
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared);
 void event_state_release(struct event_state *st);
+/* Returns whether this node has the event as a draft, which only operators may see. */
+bool event_state_is_draft(const struct service *s, struct span event);
 /* Frees all cached states. All readers must be closed first. */
 void event_states_free(struct event_state **all);
 

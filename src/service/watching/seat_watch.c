@@ -9,6 +9,9 @@
  * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
  * and must start over.
  *
+ * The changes of a draft are never published, because anyone may watch. Only an operator's reader
+ * is woken for them, and it loads the full state again.
+ *
  * A callback may close any watch. The watch is then only marked, and is freed after all watchers
  * have been notified. */
 #include "service/watching/seat_watch.h"
@@ -22,6 +25,7 @@
 #include "base/mem.h"
 #include "service/watching/change_record.h"
 #include "service/watching/event_state.h"
+#include "store/event_catalog.h"
 
 #define BUCKETS 256
 
@@ -33,6 +37,7 @@ struct watch {
     feed_cb feed; /* Set instead of `cb` for a script's feed. */
     void *arg;
     bool paused;
+    bool sees_drafts;
     bool dead; /* It was closed during a notification and is not freed yet. */
     uint32_t id_len;
     char id[ID_BYTES_MAX]; /* The event ID, or empty for all events. */
@@ -178,6 +183,8 @@ void watch_pause(struct watch *w, bool paused)
                              : list_of_event(all, span_make(w->id, w->id_len)));
     }
 }
+
+void watch_include_drafts(struct watch *w) { w->sees_drafts = true; }
 
 void service_unwatch(struct watch *w)
 {
@@ -379,6 +386,19 @@ static void publish_change(struct service *s, struct event_change *c)
     }
 }
 
+/* Handles a change to a draft. It stays out of the history, so every reader that is behind it needs
+ * the full state. The watches that may see the draft are notified without JSON. */
+static void withhold_change(struct service *s, struct span event, uint64_t index)
+{
+    history_discard_through(s->watching->history, index);
+    for (struct watch *w = *list_of_event(s->watching, event), *next; w != NULL; w = next) {
+        next = w->next; /* The callback may pause this watch, which moves it to another list. */
+        if (w->sees_drafts && follows_event(w, event)) {
+            notify_watch(w, event, index, SPAN_EMPTY);
+        }
+    }
+}
+
 struct removal {
     struct service *s;
     uint64_t index;
@@ -388,6 +408,10 @@ struct removal {
 static void publish_removal(void *arg, const struct event *ev)
 {
     const struct removal *r = arg;
+    if (event_is_draft(ev)) {
+        withhold_change(r->s, ev->id, r->index);
+        return;
+    }
     publish_change(r->s,
                    &(struct event_change){
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
@@ -402,6 +426,10 @@ static void publish_event_changes(struct service *s, uint64_t index, const struc
     struct buf *record = &s->watching->record;
     if (ev == NULL || ev->chart == NULL) {
         return; /* The same entry removed the event. */
+    }
+    if (event_is_draft(ev)) {
+        withhold_change(s, ev->id, index);
+        return;
     }
     if (count > EVENT_CHANGES_MAX && !is_watched(s, ev->id)) {
         history_discard_through(s->watching->history, index);

@@ -20,6 +20,8 @@ struct event_state **watch_states(struct service *s);
 /* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
  * commit. During a notification, a callback may pause only its own watch. */
 void watch_pause(struct watch *w, bool paused);
+/* Makes a watch of one event receive notifications, without JSON, while the event is a draft. */
+void watch_include_drafts(struct watch *w);
 
 /* Delivers the seat changes of the entry that has just committed. Call it from
  * cluster_events.committed. */

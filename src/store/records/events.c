@@ -14,6 +14,8 @@
  *   2 seat_sum is the sum of seat_hash() over all seats. */
 #include <string.h>
 
+#include "base/json_find.h"
+#include "store/event_catalog.h"
 #include "store/records/records.h"
 
 static uint64_t id_hash(struct span id) { return hash64(id.data, id.len); }
@@ -230,6 +232,7 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     from->chart->used--;
     to->chart->used++;
     s->sum -= ev->hash + ev->seat_sum;
+    s->events_sum -= ev->hash;
     if (!shared) {
         memcpy(from->counts, ev->pub.counts, sizeof from->counts);
         from->seat_sum = ev->seat_sum;
@@ -240,6 +243,7 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     publish_body(ev);
     ev->hash = body_hash(ev);
     s->sum += ev->hash + ev->seat_sum;
+    s->events_sum += ev->hash;
 }
 
 /* Sets the log index of an event's last change and whether it has had an order, and updates the
@@ -289,6 +293,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
         ev->body->chart->used++;
         s->sum += ev->hash + ev->seat_sum + event_touch_hash(ev);
+        s->events_sum += ev->hash;
         s->events_total++;
     } else {
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = ev->next;
@@ -297,6 +302,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         s->events[n] = NULL;
         ev->body->chart->used--;
         s->sum -= ev->hash + ev->seat_sum + event_touch_hash(ev);
+        s->events_sum -= ev->hash;
         s->events_total--;
     }
 }
@@ -344,6 +350,15 @@ const struct event *store_event_next(const struct store *s, const struct event *
 }
 
 uint32_t store_event_total(const struct store *s) { return s->events_total; }
+
+uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
+
+bool event_is_draft(const struct event *ev)
+{
+    struct span value;
+    return ev != NULL && !ev->open && json_find(ev->attributes, "production_draft", &value) &&
+           span_is(value, "true");
+}
 
 const struct chart *store_chart(const struct store *s, struct span id)
 {

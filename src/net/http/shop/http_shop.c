@@ -27,6 +27,7 @@ static const struct shop_route {
     { "GET", "/shop/events/*/seats", shop_read, "seats" },
     { "GET", "/shop/events/*/layout", shop_layout, NULL },
     { "GET", "/shop/events/*/stream", shop_stream, NULL },
+    { "GET", "/shop/pictures/*", shop_picture, NULL },
     { "GET", "/shop/orders", shop_orders, "orders" },
     { "GET", "/shop/orders/*", shop_order, "order" },
     { "GET", "/shop/orders/*/ticket.svg", shop_ticket, "order" },

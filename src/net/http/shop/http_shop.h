@@ -81,6 +81,9 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
 /* Adds RateLimit headers for the quotas `from` to `to`. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
+/* http_shop_picture.c */
+void shop_picture(struct http_exchange *x);
+
 /* http_shop_read.c */
 void shop_settings(struct http_exchange *x);
 void shop_read(struct http_exchange *x);

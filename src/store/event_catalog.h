@@ -1,0 +1,15 @@
+/* Facts about events that the policy and the live streams both need. */
+#ifndef USHER_STORE_EVENT_CATALOG_H
+#define USHER_STORE_EVENT_CATALOG_H
+
+#include "store/store.h"
+
+/* Returns a hash of the IDs and settings of all events. Bookings do not change it, so it tells
+ * whether data that was derived from the events' attributes is still valid. */
+uint64_t store_events_hash(const struct store *s);
+
+/* Returns whether the event is a date of an unpublished production, which only operators may see.
+ * Such an event is closed and has the attribute `production_draft`. `ev` may be NULL. */
+bool event_is_draft(const struct event *ev);
+
+#endif
