@@ -326,8 +326,10 @@ local LIMIT = "The request exceeds a limit of the policy."
 local DENIED = "A rule rejects the request, or the event is closed."
 local TAKEN = "A seat is not free, or an area is full. The error suggests alternatives if there are any."
 
---- Wraps a command's function so that it first rejects metadata that is not a JSON object.
-local function object_metadata(run)
+--- Wraps a command's function so that it first rejects metadata that is not a JSON object, and obeys --override. Older
+--- nodes have no such option.
+local function with_common_options(run)
+    run = helpers.overridable and helpers.overridable(run) or run
     return function(tx, req)
         if req.metadata then helpers.object_text(req.metadata, "metadata") end
         return run(tx, req)
@@ -347,10 +349,10 @@ return {
             If the customer already holds exactly these seats with these ticket types, the command returns that order
             with `"already": true`.]],
         args = { EVENT, CUSTOMER, SEATS },
-        options = { TTL, CODE, METADATA, ANSWERS },
+        options = { TTL, CODE, METADATA, ANSWERS, helpers.OVERRIDE },
         guest = { args = { "event", "seats", "code", "answers" }, customer = "customer", reserves = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
-        run = object_metadata(hold),
+        run = with_common_options(hold),
     },
     command {
         name = "book", group = "orders", kind = "transaction", access = "client",
@@ -368,11 +370,12 @@ return {
             CODE, METADATA, ANSWERS, METHOD, REFERENCE, UNPAID,
             { "set-price", "money", meta = "P", help = "for an import: the total price, instead of the policy's" },
             { "booked-at", "time", meta = "T", help = "for an import: when the seats were originally booked" },
+            helpers.OVERRIDE,
         },
         guest = { args = { "event", "seats", "code", "answers" }, customer = "customer", contact = "metadata",
             reserves = true, books = true },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
-        run = object_metadata(book),
+        run = with_common_options(book),
     },
     command {
         name = "best", group = "orders", kind = "transaction", access = "client",
@@ -410,7 +413,7 @@ return {
             LIMIT = LIMIT,
             DENIED = DENIED,
         },
-        run = object_metadata(best),
+        run = with_common_options(best),
     },
     command {
         name = "extend", group = "orders", kind = "transaction", access = "client",
@@ -457,6 +460,7 @@ return {
             { "price", "money", meta = "P",
                 help = "the amount that was charged; fails if the order costs a different amount" },
             METHOD, REFERENCE, UNPAID,
+            helpers.OVERRIDE,
         },
         guest = { args = { "order", "price", "code", "answers" }, order = "order", contact = "metadata",
             books = true },
@@ -469,7 +473,7 @@ return {
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order has ended, the price differs from `--price`, or the currencies differ.",
         },
-        run = object_metadata(confirm),
+        run = with_common_options(confirm),
         again = function(_, req) return #(req.others or {}) > 0 and basket(req) or req.order end,
     },
 }

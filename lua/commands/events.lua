@@ -1,4 +1,5 @@
 --- The commands that add, change, remove and show events.
+local audit = require "engine.audit"
 local plan = require "engine.seating_plan"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
@@ -11,6 +12,9 @@ local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00
 --- Returns the time zone module. It is loaded on use, because a copy of this file must load on older nodes that lack
 --- it.
 local function zones() return require "engine.time_zone" end
+
+--- Returns the production of which the event is a date, or nil. Older nodes have no productions.
+local function production_of(tx, event) return helpers.productions and helpers.productions.of_event(tx, event) end
 
 local function ruleset_names(tx)
     local names = {}
@@ -165,6 +169,7 @@ local function add_event(tx, req)
         attributes = attributes_of(req.attributes),
         ruleset = req.rules, currency = req.currency,
     }
+    audit.record(tx, "date", "created", event.id)
     if not notes or #notes == 0 then return event end
     local response = describe_event(tx, event)
     response.notes = json.list(notes)
@@ -193,6 +198,22 @@ local function change_chart(tx, req)
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
+--- Returns the settings of an event whose changes the audit trail shows.
+local function audited_settings(event)
+    local attributes = event.attributes
+    return { title = attributes.title and shown(attributes.title), start = attributes.start and shown(attributes.start),
+        chart = event.chart, rules = event.ruleset }
+end
+
+--- Records in the audit trail that an event has changed, with those settings that differ from `before`.
+local function record_change(tx, event, before)
+    local after, details = audited_settings(event), {}
+    for _, name in ipairs { "title", "start", "chart", "rules" } do
+        if after[name] ~= before[name] then details[name] = { from = before[name], to = after[name] } end
+    end
+    audit.record(tx, "date", "changed", event.id, details)
+end
+
 --- Implements `set-event`, which changes an event's attributes, rules or chart.
 local function set_event(tx, req)
     if not (req.attributes or req.merge or req.rules or req.chart) then
@@ -201,23 +222,53 @@ local function set_event(tx, req)
     elseif req.attributes and req.merge then
         deny { code = "BADARG", message = "--attributes and --merge cannot be combined" }
     end
+    local production, before = production_of(tx, req.event), audited_settings(req.event)
+    if production and req.rules then
+        deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
+    end
     local changes = change_chart(tx, req)
     if req.attributes or req.merge or req.rules or not changes then
-        tx:event_set(req.event, {
-            attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge),
-            ruleset = req.rules, chart = not changes and req.chart or nil,
-        })
+        local attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge)
+        if production and attributes then helpers.productions.check_attributes(req.event, json.decode(attributes)) end
+        tx:event_set(req.event, { attributes = attributes, ruleset = req.rules,
+            chart = not changes and req.chart or nil })
     end
+    if production then helpers.productions.save(tx, production) end
+    record_change(tx, req.event, before)
     if changes and tx.dry_run then return { event = req.event.id, chart = req.chart, seats = summary_of(changes) } end
     return req.event
 end
 
---- Returns a command function that opens (true) or closes (false) an event for sales.
-local function set_open(open)
-    return function(tx, req)
-        if (req.event.status == "open") ~= open then tx:event_set(req.event, { open = open }) end
-        return req.event
+--- Implements `open-event`, which resumes the sale at the box office and online.
+local function open_event(tx, req)
+    local event, attributes = req.event, req.event.attributes
+    if attributes.production_draft and production_of(tx, event) then
+        deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
+            hint = ("set-production %s --status published"):format(attributes.production) }
     end
+    local closed_online = attributes.online_sale == "closed" and helpers.productions ~= nil
+    if event.status ~= "open" or closed_online then
+        local text = closed_online and merged(event, '{"online_sale":null}') or nil
+        tx:event_set(event, { open = true, attributes = text })
+        audit.record(tx, "date", "opened", event.id)
+    end
+    return event
+end
+
+--- Implements `close-event`, which stops all sales, or with --online only the online sale.
+local function close_event(tx, req)
+    local event = req.event
+    if req.online and not (helpers.productions and tx.feature_level >= 3) then
+        deny { code = "CONFLICT", message = "--online cannot be used while a node runs an older version",
+            hint = "upgrade all nodes" }
+    elseif req.online and event.attributes.online_sale ~= "closed" then
+        tx:event_set(event, { attributes = merged(event, '{"online_sale":"closed"}') })
+        audit.record(tx, "date", "closed", event.id, { online = true })
+    elseif not req.online and event.status == "open" then
+        tx:event_set(event, { open = false })
+        audit.record(tx, "date", "closed", event.id)
+    end
+    return event
 end
 
 --- Cancels all held and booked seats at an event, and returns the number of orders. An order that spans several events
@@ -257,7 +308,13 @@ local function remove_event(tx, req)
         if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
         return { event = id, removed = false, cancelled = ended, next = "remove-event " .. id }
     end
+    local production = production_of(tx, req.event)
     tx:event_remove(req.event)
+    if production then
+        helpers.productions.link(tx, production, id, nil)
+        helpers.productions.save(tx, production)
+    end
+    audit.record(tx, "date", "removed", id)
     return { event = id, removed = true, cancelled = ended }
 end
 
@@ -346,7 +403,7 @@ return {
         errors = {
             BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",
             NOTFOUND = "The event, the chart or the ruleset does not exist.",
-            CONFLICT = "The new chart lacks a seat that is held, booked or blocked.",
+            CONFLICT = "The new chart lacks a taken seat, or the change would detach a date from its production.",
         },
         run = set_event,
         again = function(_, req) return req.event end,
@@ -356,10 +413,11 @@ return {
         since = "0.1.0", response = "Event",
         summary = "Open an event for sale",
         example = "open-event 1",
-        description = [[Resumes the sale of a closed event. It has no effect on an event that is already open.]],
+        description = [[Resumes the sale of a closed event, at the box office and online. It has no effect on an event
+            that is already open.]],
         args = { EVENT },
-        errors = { NOTFOUND = "The event does not exist." },
-        run = set_open(true),
+        errors = { NOTFOUND = "The event does not exist.", CONFLICT = "The event belongs to a draft." },
+        run = open_event,
         again = function(_, req) return req.event end,
     },
     command {
@@ -368,10 +426,17 @@ return {
         summary = "Stop selling an event",
         example = "close-event 1",
         description = [[Rejects new holds and bookings, and moves from other events. Existing holds can still be
-            confirmed, and existing orders can still move to other seats of the event.]],
+            confirmed, and existing orders can still move to other seats of the event.
+
+            With `--online`, the event stays open and gets the attribute `"online_sale": "closed"`. Guests of the shop
+            are then rejected, and for a date of a production, so is every user below the operator level.]],
         args = { EVENT },
-        errors = { NOTFOUND = "The event does not exist." },
-        run = set_open(false),
+        options = { { "online", "bool", help = "stop only the online sale, so that the box office can still sell" } },
+        errors = {
+            NOTFOUND = "The event does not exist.",
+            CONFLICT = "`--online` was given while a node runs a version before 0.3.0.",
+        },
+        run = close_event,
         again = function(_, req) return req.event end,
     },
     command {
@@ -397,7 +462,8 @@ return {
         since = "0.1.0", response = "Events",
         summary = "List the events",
         example = "events",
-        description = [[Lists all events, open and closed, with their attributes and seat counts.]],
+        description = [[Lists all events, open and closed, with their attributes and seat counts. Only operators see the
+            dates of drafts. `programme` lists only the upcoming events.]],
         options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
         guest = { route = false, args = { "after", "min-index" }, access = "public", statuses = { "open" } },
         run = events,

@@ -61,6 +61,24 @@ function M.check_deadline(tx, until_ms)
     end
 end
 
+--- The module engine.productions. Commands reach it through this module, because a copy of a command must also load on
+--- older nodes, where this field is nil.
+M.productions = require "engine.productions"
+
+--- The option --override, for a command whose function is wrapped with M.overridable.
+M.OVERRIDE = { "override", "string", meta = "REASON",
+    help = "for a manager: skip the rules that reject the request, and record this reason" }
+
+--- Wraps a command's function so that it obeys the option --override.
+---@param run fun(tx: Tx, req: table): any
+---@return fun(tx: Tx, req: table): any
+function M.overridable(run)
+    return function(tx, req)
+        if req.override then return require("engine.overrides").run(tx, req, run) end
+        return run(tx, req)
+    end
+end
+
 --- Returns the usual response for an order, with the additional fields in `extra`, such as `already`.
 ---@param order Order
 ---@param extra table

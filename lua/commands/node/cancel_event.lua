@@ -1,4 +1,4 @@
---- The command `cancel-event`, which repeats `cancel-orders` until an event has no live orders.
+--- The commands `cancel-event` and `cancel-production`, which repeat `cancel-orders` until no live orders are left.
 
 local FAILURES_SHOWN = 20
 
@@ -20,6 +20,25 @@ local function cancel_event(ctx, req)
     return total
 end
 
+--- Calls off every date of a production that has not started. It first closes them all, so that nothing more is sold.
+local function cancel_production(ctx, req)
+    local production, message, code = usher.call("usher:production", { req.id })
+    if not production then return nil, message, code end
+    local total = { production = req.id, events = json.list(), cancelled = 0, failed_count = 0 }
+    for _, event in ipairs(production.upcoming) do
+        local closed, why, close_code = usher.call("close-event", { event })
+        if not closed then return nil, why, close_code, "run the command again to continue" end
+    end
+    for i, event in ipairs(production.upcoming) do
+        local result, why, cancel_code = cancel_event(ctx, { event = event })
+        if not result then return nil, why, cancel_code, "run the command again to continue" end
+        total.events[i] = result
+        total.cancelled = total.cancelled + result.cancelled
+        total.failed_count = total.failed_count + result.failed_count
+    end
+    return total
+end
+
 return {
     command {
         name = "cancel-event", kind = "node", group = "events", access = "operator",
@@ -36,5 +55,16 @@ return {
         args = { { "event", "string", meta = "EVENT", help = "the event's ID" } },
         errors = { NOTFOUND = "The event does not exist." },
         run = cancel_event,
+    },
+    command {
+        name = "cancel-production", kind = "node", group = "events", access = "operator",
+        since = "0.3.0", response = "ProductionCancelled",
+        summary = "Call off the remaining dates of a production",
+        example = "cancel-production hamlet",
+        description = [[Runs `cancel-event` for each date of the production that has not started. Earlier dates keep
+            their orders. If the command is interrupted, run it again.]],
+        args = { { "id", "string", help = "the production's ID" } },
+        errors = { NOTFOUND = "The production does not exist." },
+        run = cancel_production,
     },
 }

@@ -1,7 +1,8 @@
---- The `window` rule, which limits when seats are on sale.
+--- The rules `window` and `online`, which limit when seats are on sale and whom a rule binds.
 local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
+local sale_dates = require "engine.sale_dates"
 local rule = policy.rule
 
 local M = {}
@@ -30,6 +31,18 @@ local function parse_codes(codes)
     if fault then common.misuse(3, "window: codes%s", fault) end
     if not any then common.misuse(3, "window: codes must be a list of strings, or a table of code = time") end
     return out
+end
+
+--- Returns when a window with the parsed parameters `given` and `codes` allows a sale at an event.
+---@return SalePeriod
+local function period_of(given, codes, event)
+    local from, to = given.from and given.from(event), given.to and given.to(event)
+    if not codes then return { opens_at = from, closes_at = to } end
+    local first_code = math.maxinteger
+    for _, valid_from in pairs(codes) do
+        first_code = math.min(first_code, valid_from == true and 0 or valid_from(event))
+    end
+    return { opens_at = to or math.maxinteger, presale_at = math.max(from or 0, first_code) }
 end
 
 --- The parameters of `rules.window`. At least one of `from`, `to` and `codes` is required.
@@ -61,12 +74,13 @@ function M.window(spec)
         return false
     end
 
-    return rule {
+    local window = rule {
         name = "window", exempt = given.exempt,
         check = function(tx, ask)
             local to = given.to and given.to(ask.event)
             if given.from and tx.now < given.from(ask.event) then
-                return nil, { message = "the sale has not begun", hint = "come back later" }
+                return nil, { message = "the sale has not begun",
+                    hint = "it begins on " .. sale_dates.local_time(ask.event, given.from(ask.event)) }
             end
             if not codes then
                 if to and tx.now >= to then return nil, { message = "the sale has ended" } end
@@ -77,6 +91,27 @@ function M.window(spec)
                 hint = "enter it with --code" }
         end,
     }
+    sale_dates.periods[window.check] = function(event) return period_of(given, codes, event) end
+    return window
+end
+
+--- Makes a rule apply only to online sales, so that it does not bind users with access `operator`, such as cashiers.
+---@param inner Rule|function The rule, such as `rules.window { to = "-30m" }`.
+---@return Rule rule The rule with the same name.
+function M.online(inner)
+    local online = rule(inner)
+    if online.overbook then common.misuse(2, "online: a rule that limits overbooking must apply to everyone") end
+    for _, member in ipairs { "check", "seat" } do
+        local evaluate = online[member]
+        if evaluate then
+            online[member] = function(tx, ask, ...)
+                if sale_dates.is_box_office(ask.user) then return true end
+                return evaluate(tx, ask, ...)
+            end
+            sale_dates.periods[online[member]] = sale_dates.periods[evaluate]
+        end
+    end
+    return online
 end
 
 return M

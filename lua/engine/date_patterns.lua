@@ -1,0 +1,124 @@
+--- Turns the arguments of `add-dates`, a list or a weekly pattern of local times, into start times.
+local calendar = require "engine.calendar"
+local policy = require "engine.policy"
+local time_zone = require "engine.time_zone"
+
+local M = {}
+
+local WEEKDAYS = { "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday" }
+local SPAN_DAYS_MAX, TIMES_MAX = 731, 48
+
+local function reject(hint, message, ...)
+    policy.deny { code = "BADARG", message = message:format(...), hint = hint }
+end
+
+--- Returns the start of a user's text, for an error message.
+local function excerpt(text) return text:sub(1, (utf8.len(text) and utf8.offset(text, 41) or 41) - 1) end
+
+--- Converts a date with a time of day to milliseconds since 1970. A time that occurs twice when the clocks go back
+--- means its first occurrence, and one that the clocks skip is rejected.
+---@param what string The argument's name, for error messages.
+---@param text string A local time in `zone`, or a time with its own offset or zone.
+---@param zone string
+---@return integer ms
+function M.time(what, text, zone)
+    local time = text:find "^%d%d%d%d%-%d%d%-%d%d[Tt ]%d" and time_zone.resolve(text, zone)
+    if not time then
+        reject('write it like "2027-03-05 19:30"', "%s: '%s' is not a date and time", what, excerpt(text))
+    elseif time.skipped then
+        reject("the clocks go forward at that time; choose a time before or after the change",
+            "%s: %s does not exist in %s", what, text, time.zone or zone)
+    end
+    return time.ms
+end
+
+--- Converts a date such as "2027-03-05" to days since 1970.
+---@param what string The argument's name, for error messages.
+---@param text string
+---@return integer days
+function M.day(what, text)
+    local seconds = #text == 10 and calendar.parse(text)
+    if not seconds then reject("write it like 2027-03-05", "%s: '%s' is not a date", what, excerpt(text)) end
+    return seconds // 86400
+end
+
+--- Returns the items of an option that may be repeated and may have several values, separated by commas.
+local function items_of(values)
+    local items = {}
+    for item in table.concat(values or {}, ","):gmatch "[^,%s]+" do items[#items + 1] = item end
+    return items
+end
+
+--- Returns the number of a weekday, from 1 for Monday, given its English name or at least three letters of that.
+local function weekday_number(text)
+    for number, name in ipairs(WEEKDAYS) do
+        if #text >= 3 and name:sub(1, #text) == text:lower() then return number end
+    end
+    reject("write it like tue,thu-sat", "--days: '%s' is not a weekday", excerpt(text))
+end
+
+--- Returns the set of weekday numbers that --days selects. Without the option, that is every day.
+local function weekdays_of(values)
+    local selected = {}
+    for _, item in ipairs(values and items_of(values) or { "mon-sun" }) do
+        local from, to = item:match "^(%a+)%-(%a+)$"
+        local first, last = weekday_number(from or item), weekday_number(to or item)
+        for step = 0, (last - first) % 7 do selected[(first + step - 1) % 7 + 1] = true end
+    end
+    return selected
+end
+
+--- Returns the times of day in --times, each as HH:MM.
+local function times_of(values)
+    local times = items_of(values)
+    if #times > TIMES_MAX then reject(nil, "--times: at most %d times are allowed", TIMES_MAX) end
+    for i, time in ipairs(times) do
+        local hour, minute = time:match "^(%d%d?):([0-5]%d)$"
+        if not hour or tonumber(hour) > 23 then
+            reject("write it like 14:30,19:30", "--times: '%s' is not a time of day", excerpt(time))
+        end
+        times[i] = ("%02d:%s"):format(tonumber(hour), minute)
+    end
+    return times
+end
+
+--- Appends the local times that the request's pattern describes to `texts`.
+local function expand_pattern(req, texts)
+    if not (req.from and req.to and req.times) then reject(nil, "a pattern needs --from, --to and --times") end
+    local first, last = M.day("--from", req.from), M.day("--to", req.to)
+    if last < first or last - first > SPAN_DAYS_MAX then
+        reject(nil, "--to must not be before --from, and at most two years after it")
+    end
+    local weekdays, times, skipped = weekdays_of(req.days), times_of(req.times), {}
+    for _, text in ipairs(items_of(req.except)) do
+        local day = M.day("--except", text)
+        if day < first or day > last then reject(nil, "--except: %s is not between --from and --to", text) end
+        skipped[day] = true
+    end
+    for day = first, last do
+        if weekdays[(day + 3) % 7 + 1] and not skipped[day] then -- 1970-01-01 was a Thursday.
+            local date = ("%04d-%02d-%02d "):format(calendar.date(day))
+            for _, time in ipairs(times) do texts[#texts + 1] = date .. time end
+        end
+    end
+end
+
+--- Returns the start times that a request lists or describes, in ascending order.
+---@param req { dates: string[], from?: string, to?: string, days?: string[], times?: string[], except?: string[] }
+---@param zone string
+---@param limit integer More dates than this are rejected with LIMIT.
+---@return integer[] starts
+function M.starts(req, zone, limit)
+    local texts, starts = table.move(req.dates, 1, #req.dates, 1, {}), {}
+    if req.from or req.to or req.days or req.times or req.except then expand_pattern(req, texts) end
+    if #texts == 0 then reject("list dates, or give --from, --to, --days and --times", "there are no dates to add") end
+    if #texts > limit then
+        policy.deny { code = "LIMIT",
+            message = ("these are %d dates, but the production can have only %d more"):format(#texts, limit) }
+    end
+    for i, text in ipairs(texts) do starts[i] = M.time("dates", text, zone) end
+    table.sort(starts)
+    return starts
+end
+
+return M

@@ -1,0 +1,47 @@
+--- Lets a manager skip the rules that reject a sale, with the option --override, and records that in the audit trail.
+local audit = require "engine.audit"
+local policy = require "engine.policy"
+local staff = require "engine.staff"
+
+local M = {}
+
+local REASON_CHARACTERS_MAX = 200
+
+--- The rules that were skipped for the request that has an override. `tx.user` identifies that request, because it is a
+--- new table for each one.
+local current = { user = nil, rules = {} }
+
+--- Returns true if the current request overrides a rule that has rejected it. The rules that account for codes and for
+--- overbooking cannot be overridden, because nothing else would limit those.
+---@param tx Tx
+---@param rule Rule
+---@return boolean
+function M.skips(tx, rule)
+    if not current.user or current.user ~= tx.user or rule.name == "codes" or rule.overbook then return false end
+    if not current.rules[rule.name] then table.insert(current.rules, rule.name) end
+    current.rules[rule.name] = true
+    return true
+end
+
+--- Runs a command's function with the override in req.override, and returns its response.
+---@param tx Tx
+---@param req table
+---@param run fun(tx: Tx, req: table): any
+function M.run(tx, req, run)
+    staff.require_role(tx, "manager", "--override")
+    if not req.override:find "%S" or (utf8.len(req.override) or math.huge) > REASON_CHARACTERS_MAX then
+        policy.deny { code = "BADARG",
+            message = ("--override needs a reason of up to %d characters"):format(REASON_CHARACTERS_MAX) }
+    end
+    current = { user = tx.user, rules = {} }
+    local response = run(tx, req)
+    local order = req.order or type(response) == "userdata" and response
+    if order and current.rules[1] then
+        audit.record(tx, "override", "overridden", order.id,
+            { reason = req.override, rules = table.concat(current.rules, ", "), event = order.seats[1].event.id })
+    end
+    current = { user = nil, rules = {} }
+    return response
+end
+
+return M

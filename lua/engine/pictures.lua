@@ -1,0 +1,135 @@
+--- Validates and stores the pictures of productions. A key-value entry is too small for a picture, so it is stored in
+--- parts. src/net/http/shop/http_shop_picture.c serves them.
+---
+---   \1picture:NAME      { type =, parts =, public_type = }, where `public_type` is set while guests may see it
+---   \1picture:NAME/NN   one part, in base64
+---
+--- NAME consists of the production's ID and a hash of the content.
+local crypto = require "usher.crypto"
+local policy = require "engine.policy"
+
+local M = {}
+
+local PREFIX = "\1picture:"
+local BYTES_MAX = 512 * 1024 -- Every node keeps every picture in memory.
+local SIDE_PIXELS_MAX = 4096 -- A small file can describe a picture that exhausts the memory of a phone.
+local PART_BYTES = 30000 -- This fits in one entry even if JSON escapes every character of its base64 form.
+
+--- Returns the width and height of a complete PNG file, or nil.
+local function png_size(bytes)
+    if #bytes < 45 or bytes:sub(1, 16) ~= "\137PNG\r\n\26\n\0\0\0\rIHDR" then return nil end
+    if not bytes:find("\0\0\0\0IEND\174B`\130", 34, true) then return nil end
+    local width, height = (">I4I4"):unpack(bytes, 17)
+    return width, height
+end
+
+--- The markers from 0xC0 to 0xCF start a JPEG frame, except for these.
+local NOT_A_FRAME = { [0xC4] = true, [0xC8] = true, [0xCC] = true }
+
+--- Returns the width and height of a complete JPEG file, or nil.
+local function jpeg_size(bytes)
+    if bytes:sub(1, 2) ~= "\255\216" then return nil end
+    local at = 3
+    while at + 9 <= #bytes and bytes:byte(at) == 0xFF do
+        local marker, length, _, height, width = (">BI2BI2I2"):unpack(bytes, at + 1)
+        if marker & 0xF0 == 0xC0 and not NOT_A_FRAME[marker] then
+            if not bytes:find("\255\217", at, true) then return nil end
+            return width, height
+        end
+        at = at + (marker == 0xFF and 1 or 2 + length) -- A marker may be preceded by fill bytes.
+    end
+end
+
+--- Returns the width and height of a complete WebP file, or nil.
+local function webp_size(bytes)
+    if #bytes < 30 then return nil end
+    local riff, length, webp, format = ("<c4I4c4c4"):unpack(bytes)
+    if riff ~= "RIFF" or webp ~= "WEBP" or length + 8 > #bytes then return nil end
+    if format == "VP8X" then
+        local width, height = ("<I3I3"):unpack(bytes, 25)
+        return width + 1, height + 1
+    elseif format == "VP8L" and bytes:byte(21) == 0x2F then
+        local bits = ("<I4"):unpack(bytes, 22)
+        return (bits & 0x3FFF) + 1, (bits >> 14 & 0x3FFF) + 1
+    elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then
+        local width, height = ("<I2I2"):unpack(bytes, 27)
+        return width & 0x3FFF, height & 0x3FFF
+    end
+end
+
+local FORMATS = { { "image/png", png_size }, { "image/jpeg", jpeg_size }, { "image/webp", webp_size } }
+
+local function reject(code, message, hint)
+    policy.deny { code = code, message = "--picture: " .. message, hint = hint }
+end
+
+--- Returns the media type of a picture, as its content shows it. Rejects other files and large pictures.
+local function media_type_of(bytes)
+    if #bytes > BYTES_MAX then
+        reject("TOOBIG", ("the file is larger than %d KiB"):format(BYTES_MAX // 1024), "scale the picture down")
+    end
+    for _, format in ipairs(FORMATS) do
+        local width, height = format[2](bytes)
+        if width and math.max(width, height) > SIDE_PIXELS_MAX then
+            reject("TOOBIG", ("the picture has %d by %d pixels"):format(width, height),
+                ("scale it down to at most %d pixels on each side"):format(SIDE_PIXELS_MAX))
+        elseif width and math.min(width, height) > 0 then
+            return format[1]
+        end
+    end
+    reject("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
+end
+
+local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, number) end
+
+--- Stores a picture, hidden from guests, and returns its name.
+---@param tx Tx
+---@param owner string The production's ID.
+---@param source string The bytes of the file, or a data: URL.
+---@return string name
+function M.store(tx, owner, source)
+    local encoded_at = source:sub(1, 100):match "^data:[^,]*;base64,()"
+    local bytes = encoded_at and (crypto.from_base64(source:sub(encoded_at)) or "") or source
+    local record = { type = media_type_of(bytes), parts = (#bytes - 1) // PART_BYTES + 1 }
+    local name = ("%s.%s"):format(owner, crypto.hex(crypto.sha256(bytes):sub(1, 8)))
+    for i = 1, record.parts do
+        tx:set(part_key(name, i), crypto.base64(bytes:sub((i - 1) * PART_BYTES + 1, i * PART_BYTES)))
+    end
+    tx:set(PREFIX .. name, record)
+    return name
+end
+
+--- Returns a stored picture as a data: URL.
+---@param tx Tx
+---@param name string
+---@return string
+function M.data_url(tx, name)
+    local record, parts = tx:get(PREFIX .. name), {}
+    for i = 1, record.parts do parts[i] = tx:get(part_key(name, i)) end
+    return "data:" .. record.type .. ";base64," .. table.concat(parts)
+end
+
+--- Returns the path at which the shop serves a picture.
+---@param name string
+---@return string
+function M.path(name) return "/shop/pictures/" .. name end
+
+--- Sets whether the shop serves a picture.
+---@param tx Tx
+---@param name string
+---@param public boolean
+function M.set_public(tx, name, public)
+    local record = tx:get(PREFIX .. name)
+    record.public_type = public and record.type or nil
+    tx:set(PREFIX .. name, record)
+end
+
+--- Deletes a stored picture.
+---@param tx Tx
+---@param name string
+function M.delete(tx, name)
+    for i = 1, tx:get(PREFIX .. name).parts do tx:set(part_key(name, i), nil) end
+    tx:set(PREFIX .. name, nil)
+end
+
+return M

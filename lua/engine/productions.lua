@@ -1,0 +1,177 @@
+--- Stores productions in the key-value data. The dates of a production are ordinary events that name it in their
+--- attribute `production`.
+---
+---   \1production:ID                  the Production
+---   \1production-text:ID             its description, which a booking does not need to read
+---   \1production-date:ID:EVENT       true for each of its dates
+---   \1production-ends:END:ID         an index by the end of the last date, earliest first
+---   \1production-ended:INVERSE:ID    the same index, latest first
+---   \1production-latest              the ID of the production that was added last
+local policy = require "engine.policy"
+
+local M = {}
+
+local RECORD, TEXT, DATE = "\1production:", "\1production-text:", "\1production-date:"
+local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1production-latest"
+local TIME_MAX = 999999999999999 -- A production without dates is indexed as ending then.
+local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
+
+--- The most dates of one production. One transaction must be able to change all of them.
+M.DATES_MAX = 500
+
+---@class Production
+---@field id string
+---@field title string
+---@field status "draft"|"published"
+---@field chart string The seating chart of new dates.
+---@field currency string
+---@field zone string The time zone in which its local times are read.
+---@field price_list string
+---@field duration? integer The length of a performance in minutes.
+---@field picture? string The name of its picture (engine/pictures.lua).
+---@field on_sale_at? integer When the general online sale starts.
+---@field presale_at? integer When the online sale starts for buyers who have the presale code.
+---@field presale_code? string
+---@field online_until? integer How many minutes before a date the online sale ends.
+---@field dates_added integer The number in the ID of the newest date.
+---@field ends_at? integer The time under which it is indexed.
+
+--- Returns when an event ends, or nil if it has no start time.
+---@param event Event
+---@return integer|nil
+function M.ends_at(event)
+    local start = event.starts_at
+    if not start then return nil end
+    local minutes = tonumber(event.attributes.duration) or 0
+    if minutes <= 0 or minutes > DURATION_MINUTES_MAX then minutes = DURATION_MINUTES_DEFAULT end
+    return start + math.floor(minutes * 60000)
+end
+
+--- Returns a production, or nil.
+---@param tx Tx
+---@param id string
+---@return Production|nil
+function M.get(tx, id) return #id <= 128 and tx:get(RECORD .. id) or nil end
+
+--- Returns a production's description, which may be empty.
+---@return string
+function M.text(tx, id) return tx:get(TEXT .. id) or "" end
+
+--- Stores a production's description.
+function M.set_text(tx, id, text) tx:set(TEXT .. id, text ~= "" and text or nil) end
+
+--- Returns the ID of the production that was added last, if it still exists.
+---@return string|nil
+function M.latest(tx) return tx:get(LATEST) end
+
+--- Returns the production of which the event is a date, or nil. The attribute alone is not enough, because venues may
+--- have used its name for something else.
+---@param tx Tx
+---@param event Event
+---@return Production|nil
+function M.of_event(tx, event)
+    local id = event.attributes.production
+    local production = type(id) == "string" and M.get(tx, id)
+    return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
+end
+
+--- Returns the dates of a production that the current user may see, in the order of their start.
+---@param tx Tx
+---@param id string
+---@return Event[]
+function M.events(tx, id)
+    local prefix, events, starts = DATE .. id .. ":", {}, {}
+    for _, key in ipairs(tx:keys(prefix)) do
+        local event = tx:event(key:sub(#prefix + 1))
+        if event then events[#events + 1], starts[event] = event, event.starts_at or TIME_MAX end
+    end
+    table.sort(events, function(a, b)
+        if starts[a] ~= starts[b] then return starts[a] < starts[b] end
+        return a.id < b.id
+    end)
+    return events
+end
+
+local function index_position(time) return ("%015d:"):format(math.max(0, math.min(time, TIME_MAX))) end
+
+--- Adds a production to both indexes if `present` is true, and removes it if that is nil.
+local function set_indexed(tx, production, present)
+    if not production.ends_at then return end
+    tx:set(ENDS .. index_position(production.ends_at) .. production.id, present)
+    tx:set(ENDED .. index_position(TIME_MAX - production.ends_at) .. production.id, present)
+end
+
+--- Stores a production and indexes it by its last date. Call it whenever its dates have changed.
+---@param tx Tx
+---@param production Production
+function M.save(tx, production)
+    local events = M.events(tx, production.id)
+    if not production.ends_at then tx:set(LATEST, production.id) end
+    set_indexed(tx, production, nil)
+    production.ends_at = events[1] and M.ends_at(events[#events]) or TIME_MAX
+    set_indexed(tx, production, true)
+    tx:set(RECORD .. production.id, production)
+end
+
+--- Returns whether a production has at least one date.
+---@param production Production
+---@return boolean
+function M.has_dates(production) return production.ends_at ~= TIME_MAX end
+
+--- Deletes a production whose dates have been removed.
+---@param tx Tx
+---@param production Production
+function M.delete(tx, production)
+    set_indexed(tx, production, nil)
+    M.set_text(tx, production.id, "")
+    tx:set(RECORD .. production.id, nil)
+    if M.latest(tx) == production.id then tx:set(LATEST, nil) end
+end
+
+--- Records that an event is a date of the production if `linked` is true, and removes that record if it is nil.
+function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
+
+--- Iterates over the productions that have not ended, the earliest last date first, or with `past` over those that have
+--- ended, the latest first. Each step returns the production and a cursor that `after` accepts.
+---@param tx Tx
+---@param past? boolean
+---@param after? string
+---@return fun(): Production|nil, string|nil
+function M.each(tx, past, after)
+    local prefix = past and ENDED or ENDS
+    local cursor = index_position(past and TIME_MAX - tx.now or tx.now + 1)
+    if after and after > cursor then cursor = after end
+    return function()
+        local key = tx:keys(prefix, prefix .. cursor, 1)[1]
+        if not key then return nil end
+        cursor = key:sub(#prefix + 1)
+        return M.get(tx, cursor:match ":(.*)"), cursor
+    end
+end
+
+--- Returns the productions that use a price list and have not ended.
+---@param tx Tx
+---@param list_id string
+---@return Production[]
+function M.using_price_list(tx, list_id)
+    local found = {}
+    for production in M.each(tx) do
+        if production.price_list == list_id then found[#found + 1] = production end
+    end
+    return found
+end
+
+--- Rejects new attributes for a date of a production unless they keep it linked, dated and, for a draft, hidden.
+---@param event Event
+---@param attributes table
+function M.check_attributes(event, attributes)
+    local stored = event.attributes
+    if attributes.production ~= stored.production or attributes.production_draft ~= stored.production_draft
+        or attributes.start == nil then
+        policy.deny { code = "CONFLICT",
+            message = ("event '%s' must keep its start and the attributes of its production"):format(event.id),
+            hint = "change single attributes with --merge, and publish with set-production" }
+    end
+end
+
+return M

@@ -1,0 +1,154 @@
+--- Decides whether an event is on sale online, and enforces that. Online means every user below the access level
+--- `operator`, so the box office can sell before and after the online sale.
+local code_data = require "engine.code_data"
+local common = require "usher.rules.common"
+local policy = require "engine.policy"
+local productions = require "engine.productions"
+local time_zone = require "engine.time_zone"
+
+local M = {}
+
+local RULE_NAME = "sale_dates"
+
+--- The times at which one rule allows a sale. A missing time is no restriction.
+---@class SalePeriod
+---@field opens_at? integer When the general sale starts. It is math.maxinteger if only a presale is planned.
+---@field presale_at? integer When the sale starts for buyers who have a code.
+---@field closes_at? integer When the sale ends.
+
+---@class Sale
+---@field state "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled"
+---@field at? integer When the general sale starts, if it has not yet.
+---@field presale_at? integer When the presale starts, if it has not yet.
+
+--- Maps the `check` function of a rule to a function that returns the rule's SalePeriod for an event. Rules that are
+--- listed here, such as `rules.window`, show up in the state of the sale.
+---@type table<function, fun(event: Event): SalePeriod>
+M.periods = setmetatable({}, { __mode = "k" })
+
+--- Returns whether the user sells at the box office, and not online.
+---@param user User
+---@return boolean
+function M.is_box_office(user) return not user.guest and (user.access == "operator" or user.access == "admin") end
+
+--- Formats a time for a message, in the event's time zone.
+---@param event Event
+---@param ms integer
+---@return string
+function M.local_time(event, ms)
+    local zone = event.time_zone or "UTC"
+    return ("%s (%s)"):format(time_zone.format(zone, ms):sub(1, 16):gsub("T", " "), zone)
+end
+
+---@return SalePeriod
+local function period_of(production, event)
+    return { opens_at = production.on_sale_at, presale_at = production.presale_at,
+        closes_at = event.starts_at and event.starts_at - (production.online_until or 0) * 60000 }
+end
+
+--- Returns how a period restricts the sale at the time `now`, or nil if it does not.
+---@return Sale|nil
+local function restriction_in(period, now)
+    if period.closes_at and now >= period.closes_at then return { state = "closed" } end
+    if not period.opens_at or now >= period.opens_at then return nil end
+    local at = period.opens_at ~= math.maxinteger and period.opens_at or nil
+    if period.presale_at and now >= period.presale_at then return { state = "presale", at = at } end
+    return { state = "scheduled", at = at, presale_at = period.presale_at }
+end
+
+--- Returns how the event itself and its production restrict the sale, or nil if they do not.
+---@return Sale|nil
+local function own_restriction(tx, event, production)
+    local attributes, closed = event.attributes, event.status ~= "open"
+    if closed and attributes.cancelled == true then return { state = "cancelled" } end
+    if closed and attributes.production_draft == true then return { state = "draft" } end
+    if tx.now >= (productions.ends_at(event) or math.maxinteger) then return { state = "over" } end
+    if closed or attributes.online_sale == "closed" then return { state = "closed" } end
+    return production and restriction_in(period_of(production, event), tx.now)
+end
+
+--- Returns the number of free places at an event, and the number of all places that are not blocked.
+---@param event Event
+---@return integer free
+---@return integer capacity
+function M.availability(event)
+    local counts = event.counts
+    local free, capacity = counts.free, counts.free + counts.held + counts.booked
+    for _, area in ipairs(event:areas()) do
+        free, capacity = free + math.max(area.free, 0), capacity + area.capacity
+    end
+    return free, capacity
+end
+
+local STRICTNESS = { presale = 1, scheduled = 2, closed = 3 }
+
+--- Returns the stricter of two restrictions, either of which may be nil.
+local function stricter(a, b)
+    if not (a and b) then return a or b end
+    if a.state == b.state then return (b.at or math.maxinteger) > (a.at or math.maxinteger) and b or a end
+    return STRICTNESS[b.state] > STRICTNESS[a.state] and b or a
+end
+
+--- Returns the state of an event's online sale, including the effect of the policy's `window` rules.
+---@param tx Tx
+---@param event Event
+---@param production? Production The event's production, if it has one.
+---@return Sale
+function M.state(tx, event, production)
+    local sale = own_restriction(tx, event, production)
+    if sale and not STRICTNESS[sale.state] then return sale end
+    -- Both calls reject a request if the event lacks something that its rules need. Nothing can be sold then.
+    local has_rules, settings = pcall(tx.settings, tx, event)
+    if not has_rules then return { state = "closed" } end
+    for _, rule in ipairs(settings.rules) do
+        local period_for = M.periods[rule.check or false]
+        if period_for then
+            local known, period = pcall(period_for, event)
+            sale = stricter(sale, not known and { state = "closed" } or restriction_in(period, tx.now))
+        end
+    end
+    return sale or { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
+end
+
+local MESSAGES = {
+    cancelled = "this event has been cancelled",
+    draft = "this event is not on sale",
+    over = "this event is over",
+    closed = "tickets for this event are not sold online any more",
+    presale = "this is a presale, which requires a code",
+    scheduled = "the sale has not begun",
+}
+
+--- Returns the rejection for a restricted sale.
+local function denial_for(event, sale)
+    local message = MESSAGES[sale.state]
+    if sale.at then message = ("%s; the general sale starts on %s"):format(message, M.local_time(event, sale.at)) end
+    return { message = message, rule = RULE_NAME, hint = sale.state == "presale" and "enter it with --code" or nil }
+end
+
+--- The rule that every date of a production obeys. A buyer who has seats may still exchange them for others of the same
+--- date until it is over, and may complete a hold.
+M.rule = policy.rule {
+    name = RULE_NAME, on = { "take", "reseat", "wait" },
+    check = function(tx, ask)
+        if M.is_box_office(ask.user) then return true end
+        local production = productions.of_event(tx, ask.event)
+        local sale = own_restriction(tx, ask.event, production)
+        if not sale or sale.state ~= "over" and common.adds_nothing(ask)
+            or sale.state == "presale" and code_data.has(ask, production.presale_code) then
+            return true
+        end
+        return nil, denial_for(ask.event, sale)
+    end,
+}
+
+--- Rejects a guest's request for seats at an event that is over, or whose online sale is closed. This also applies to
+--- events without a production.
+---@param tx Tx
+---@param event Event
+function M.check_guest(tx, event)
+    local sale = event.status == "open" and own_restriction(tx, event)
+    if sale then policy.deny(denial_for(event, sale)) end
+end
+
+return M
