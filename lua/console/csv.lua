@@ -2,6 +2,7 @@
 local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
 local csv_columns = require "console.csv_columns"
+local syntax = require "engine.csv_syntax"
 
 local is_list, sorted_keys, cell, COUNTS = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,
     answer_rows.COUNTS
@@ -21,8 +22,7 @@ end
 ---@return string
 local function csv_cell(text)
     if text:find "^%s*[=+@-]" and not is_plain(text) then text = "'" .. text end
-    if text:find('[",\n\r]') then return '"' .. text:gsub('"', '""') .. '"' end
-    return text
+    return text:find '[",\n\r]' and syntax.quote(text) or text
 end
 
 local ESCAPES = { ['"'] = '\\"', ["\\"] = "\\\\", ["\n"] = "\\n", ["\r"] = "\\r", ["\t"] = "\\t" }

@@ -1,6 +1,7 @@
 --- Implements the module `usher.script` for client scripts. script_types.lua documents it for users.
 local BATCH_COMMANDS = 500 -- The most commands that are sent at once.
 local RETRY_MS = 30000
+local SPACE = (" "):byte()
 local BAR_WIDTH = 30
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
 
@@ -80,7 +81,13 @@ end
 
 -- ---- Tables ----
 
-local function trim(text) return text:find "^%s" and text:match "^%s*(.*%S)" or text:match "^.*%S" end
+--- Returns the text without surrounding white space, or nil if nothing is left.
+local function trim(text)
+    local first = text:byte(1)
+    if first and first > SPACE and text:byte(-1) > SPACE then return text end
+    first = text:find "%S"
+    return first and text:match("^.*%S", first)
+end
 
 --- Returns the position of each column by its normalized name, or nil unless the row has all required names.
 local function header_of(cells, required)

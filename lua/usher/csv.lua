@@ -4,6 +4,7 @@
 ---     local text = csv.encode({ { name = "Ann", seats = 2 } }, { columns = { "name", "seats" } })
 ---     local rows = assert(csv.decode(text, { header = true }))
 local codecs = require "engine.codecs"
+local syntax = require "engine.csv_syntax"
 
 local M = {}
 
@@ -18,8 +19,7 @@ function M.cell(value)
     local text = value == nil and "" or tostring(value)
     local is_number = type(value) == "number" or text:find "^%-%d+$" or text:find "^%-%d+[.,]%d+$"
     if not is_number and text:find "^['%s]*[=+@-]" then text = "'" .. text end
-    if text:find '[",;\t\r\n]' then return '"' .. text:gsub('"', '""') .. '"' end
-    return text
+    return text:find '[",;\t\r\n]' and syntax.quote(text) or text
 end
 
 --- The options of `csv.encode`.
@@ -62,23 +62,32 @@ end
 --- Reads the cell at position `at`. Returns its text and the position after it, or nil if its quotes are malformed.
 local function read_cell(text, at, separator)
     if text:sub(at, at) ~= '"' then return text:match("^([^\r\n" .. separator .. "]*)()", at) end
-    local parts = {}
-    repeat
-        local quote = text:find('"', at + 1, true)
-        if not quote then return nil end
-        parts[#parts + 1], at = text:sub(at + 1, quote - 1), quote + 1
-    until text:sub(at, at) ~= '"'
-    if at <= #text and not text:find("^[\r\n" .. separator .. "]", at) then return nil end
-    return table.concat(parts, '"'), at
+    local cell, after = syntax.read_quoted(text, at)
+    if after <= #text and not text:find("^[\r\n" .. separator .. "]", after) then return nil end
+    return cell, after
+end
+
+--- Splits a line that has no quotes or apostrophes. This is several times faster than reading it cell by cell.
+local function split_plain(line, separator)
+    local cells, count, at = {}, 1, 1
+    local stop = line:find(separator, 1, true)
+    while stop do
+        cells[count], count, at = line:sub(at, stop - 1), count + 1, stop + 1
+        stop = line:find(separator, at, true)
+    end
+    cells[count] = line:sub(at)
+    return cells
 end
 
 --- Reads the row at position `at`. Returns its cells and the position of the next row, or nil and a column number.
 local function read_row(text, at, separator)
+    local line, stop, next_row = text:match("^([^\r\n\"']*)()\r?\n?()", at)
+    if next_row > stop or stop > #text then return split_plain(line, separator), next_row end
     local cells = {}
     while true do
         local cell, after = read_cell(text, at, separator)
         if not cell then return nil, #cells + 1 end
-        cells[#cells + 1], at = cell:match "^'(['%s]*[=+@-].*)" or cell, after + 1
+        cells[#cells + 1], at = syntax.unprotect(cell), after + 1
         if text:sub(after, after) ~= separator then return cells, text:match("^\r?\n?()", after) end
     end
 end

@@ -1,29 +1,18 @@
 --- Splits delimited text into lines and cells. Quoting follows RFC 4180.
 local report = require "engine.plan.report"
+local syntax = require "engine.csv_syntax"
 local words = require "engine.plan.words"
 
 local M = {}
 
 M.SEPARATORS = { ";", "\t", ",", "|" }
 
---- Reads the quoted text whose opening quote is at `at`. Returns it and the position after the closing quote.
-local function read_quoted(text, at)
-    local parts, from = {}, at + 1
-    while true do
-        local quote = text:find('"', from, true)
-        if not quote then return nil end
-        parts[#parts + 1] = text:sub(from, quote - 1)
-        if text:byte(quote + 1) ~= 34 then return table.concat(parts, '"'), quote + 1 end
-        from = quote + 2
-    end
-end
-
 --- Returns a table that maps a raw cell to its value. Most cells repeat, so each is cleaned only once.
 local function cell_values()
     return setmetatable({}, { __index = function(values, raw)
         local value = raw:find "[^%w]" and words.trim(raw) or raw
         -- A leading apostrophe protects text that looks like a formula, and ="01" protects leading zeros.
-        value = value:match "^'('*[=+%-@].*)" or value:match '^="([^"]*)"$' or value
+        value = value:match '^="([^"]*)"$' or syntax.unprotect(value)
         values[raw] = value
         return value
     end })
@@ -35,11 +24,9 @@ local function read_quoted_line(text, at, separator, line, values, notes)
     while true do
         local quote, quoted = text:match('^ *()"', at), ""
         if quote then
-            quoted, at = read_quoted(text, quote)
-            if not quoted then
-                report.reject(line, #line + 1, 'end the cell with a quote, and write "" for a quote inside it',
-                    "a quote is not closed")
-            end
+            local contents, after = syntax.read_quoted(text, quote)
+            quoted, at = contents or report.reject(line, #line + 1,
+                'end the cell with a quote, and write "" for a quote inside it', "a quote is not closed"), after
             local _, breaks = quoted:gsub("\n", "")
             if breaks > 0 and quoted:find(separator:sub(-1), 1, true) then
                 notes:note(line, #line + 1, "a quoted cell continues over %d more lines", breaks)

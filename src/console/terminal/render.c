@@ -104,7 +104,8 @@ static int open_state(lua_State *L)
     lua_getfield(L, -1, "preload");
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (strncmp(f->name, "console/", strlen("console/")) == 0 ||
-            strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0) {
+            strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0 ||
+            strcmp(f->name, "engine/csv_syntax") == 0) {
             luaL_gsub(L, f->name, "/", ".");
             lua_pushlightuserdata(L, (void *)(uintptr_t)f);
             lua_pushcclosure(L, load_embedded, 1);
