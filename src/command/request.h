@@ -109,6 +109,9 @@ struct request_sink {
     /* Collects the recorded rejected requests from all nodes, and calls `cb` once, on the event
      * loop. This member may be NULL. */
     void (*refusals)(struct service *s, request_refusals_cb cb, void *arg);
+    /* Returns a number that changes whenever the node receives a request or applies a log entry.
+     * This member may be NULL. */
+    uint64_t (*activity)(struct service *s);
 };
 
 #endif

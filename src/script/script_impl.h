@@ -45,6 +45,10 @@ struct scripts {
     size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
+    struct env_defer skip_pause;  /* Makes `turn` fire in the next event loop iteration. */
+    bool computing;               /* The last turn left a task ready to run. */
+    uint64_t activity;            /* The result of sink.activity() after the last turn. */
+    uint64_t busy_until_ms;       /* Until this monotonic time, the node does not count as idle. */
     bool halting;                 /* No new task may start. */
     void (*halted)(void *arg);    /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;

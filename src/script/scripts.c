@@ -137,6 +137,7 @@ void scripts_free(struct scripts *s)
     }
     vm_sweep(s, true);
     plugin_host_free(s);
+    s->env->ops->undefer(s->env, &s->skip_pause);
     if (s->turn != NULL) {
         s->env->ops->timer_free(s->turn);
     }

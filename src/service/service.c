@@ -331,6 +331,12 @@ void service_free(struct service *s)
 /* ---- Accessors --------------------------------------------------------------------- */
 
 /* Fills in the callbacks through which scripts submit requests to the service. */
+/* Returns a number that grows with each request and each applied log entry. */
+static uint64_t count_activity(struct service *s)
+{
+    return s->counters.requests + store_index(cluster_store(s->cluster));
+}
+
 void service_sink(struct service *s, struct request_sink *out)
 {
     *out = (struct request_sink){ .service = s,
@@ -341,7 +347,8 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .listens = node_command_has_reader,
                                   .feed = feed_open,
                                   .unfeed = service_unwatch,
-                                  .refusals = recorder_collect };
+                                  .refusals = recorder_collect,
+                                  .activity = count_activity };
 }
 
 void service_counters(const struct service *s, struct service_counters *out)

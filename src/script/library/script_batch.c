@@ -10,6 +10,7 @@ struct script_batch {
     struct request requests[];
 };
 
+/* Appends the outcome of one command to the JSON list, and wakes the script after the last one. */
 static void on_response(struct request *r, const struct answer *answer)
 {
     struct script_batch *b = r->arg;
@@ -36,6 +37,7 @@ static void on_response(struct request *r, const struct answer *answer)
     await_ready(a);
 }
 
+/* Cancels the requests that have no response yet, because the script has ended. */
 static void cancel_batch(struct scripts *s, struct await *a)
 {
     struct script_batch *b = (void *)a->argv;
@@ -66,6 +68,7 @@ static size_t count_arguments(lua_State *L)
     return total;
 }
 
+/* Continues batch_send() when all responses have arrived, and returns them as a Lua list. */
 static int return_responses(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

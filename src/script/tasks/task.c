@@ -1,7 +1,9 @@
 /* Schedules tasks, which are coroutines that run in time slices. task.h lists their states.
  *
  * A timer serves the run queue. Each ready task gets at most one slice per event loop iteration, so
- * the node's other work runs between a task's slices.
+ * the node's other work runs between a task's slices. A request needs several iterations, so the
+ * timer also pauses for a millisecond after each turn. On an idle node, the scripts of clients
+ * continue without that pause.
  *
  * The tasks of a plugin also share an allowance of CPU time. When it is used up, they wait in the
  * throttled queue, so any number of looping tasks delays other work no more than one does. */
@@ -501,6 +503,29 @@ void tasks_kill_all(struct scripts *s)
     halted_if_done(s);
 }
 
+/* A node counts as idle this long after its last request or log entry. By then, a booking has
+ * normally been committed. */
+#define IDLE_AFTER_MS 20
+
+static uint64_t node_activity(const struct scripts *s)
+{
+    return s->sink.activity != NULL ? s->sink.activity(s->sink.service) : s->activity + 1;
+}
+
+static void start_turn_now(void *arg) { schedule_tasks(arg); }
+
+/* Schedules the next turn of the run queue, which must not be empty. */
+static void schedule_next_turn(struct scripts *s)
+{
+    s->env->ops->timer_start(s->turn, 1);
+    if (s->run_queue.first->session != NULL && s->env->ops->mono_ms(s->env) >= s->busy_until_ms) {
+        /* libuv may run a 0 ms timer that a timer callback has started before it polls for I/O. */
+        s->skip_pause.cb = start_turn_now;
+        s->skip_pause.arg = s;
+        s->env->ops->defer(s->env, &s->skip_pause);
+    }
+}
+
 /* Runs one slice of each task that was ready at the start, until the iteration's time budget is
  * used up. */
 static void run_ready_tasks(void *arg)
@@ -509,6 +534,10 @@ static void run_ready_tasks(void *arg)
     size_t ready = 0;
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
+    }
+    /* Activity while all tasks were waiting does not count, because it may be their own writes. */
+    if (s->computing && node_activity(s) != s->activity) {
+        s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
     uint64_t until = s->env->ops->mono_ns(s->env) + SCRIPTS_TURN_NS;
     for (; ready > 0 && s->run_queue.first != NULL; ready--) {
@@ -528,8 +557,10 @@ static void run_ready_tasks(void *arg)
     if (s->sweep) {
         vm_sweep(s, false);
     }
-    if (s->run_queue.first != NULL) {
-        s->env->ops->timer_start(s->turn, 1);
+    s->computing = s->run_queue.first != NULL;
+    if (s->computing) {
+        s->activity = node_activity(s);
+        schedule_next_turn(s);
     }
     halted_if_done(s);
 }

@@ -182,6 +182,41 @@ static void test_enforces_budget_and_memory_limit(void **state)
     world_free(w);
 }
 
+static uint64_t no_activity(struct service *service)
+{
+    (void)service;
+    return 1;
+}
+
+static uint64_t constant_activity(struct service *service)
+{
+    static uint64_t requests;
+    (void)service;
+    return ++requests;
+}
+
+/* Returns the simulated milliseconds that a script needs for at least 100 time slices. */
+static uint64_t duration_of_computation(uint64_t (*activity)(struct service *service))
+{
+    struct world *w = world_new(NULL);
+    const struct request_sink sink = { .activity = activity };
+    scripts_attach(w->scripts, &sink, NULL);
+    uint64_t before = sim_now(w->sim);
+    run_script(w, "for i = 1, 5000000 do end");
+    assert_int_equal(w->status, 0);
+    uint64_t duration_ms = sim_now(w->sim) - before;
+    world_free(w);
+    return duration_ms;
+}
+
+/* A client's script pauses between its time slices only while the node has other work. */
+static void test_pauses_only_on_a_busy_node(void **state)
+{
+    (void)state;
+    assert_in_range(duration_of_computation(no_activity), 0, 5);
+    assert_in_range(duration_of_computation(constant_activity), 90, UINT32_MAX);
+}
+
 /* sleep(0) yields to a later event loop iteration, so a loop of them cannot block the node. */
 static void test_sleep_zero_yields(void **state)
 {
@@ -398,6 +433,7 @@ int main(void)
         cmocka_unit_test(test_reports_output_and_status),
         cmocka_unit_test(test_enforces_budget_and_memory_limit),
         cmocka_unit_test(test_endless_loop_does_not_block_others),
+        cmocka_unit_test(test_pauses_only_on_a_busy_node),
         cmocka_unit_test(test_sleep_zero_yields),
         cmocka_unit_test(test_paused_script_waits_at_output),
         cmocka_unit_test(test_failing_handler_does_not_affect_others),
