@@ -1,5 +1,5 @@
---- The check-in commands `scan`, `admit` and `admissions`. engine/scans.lua and engine/admissions.lua describe what
---- they store.
+--- The check-in commands `scan` and `admit`, and those that report check-ins: `admissions`, `guest-list` and
+--- `event-totals`. engine/scans.lua and engine/admissions.lua describe what they store.
 local helpers = require "engine.order_helpers"
 
 -- These modules are loaded on use, because a copy of this file must load on older nodes that lack them.
@@ -264,6 +264,68 @@ local function list_admitted(tx, req)
     return helpers.list(list, more, more and ("admissions %s --after %s"):format(req.event.id, last))
 end
 
+--- Returns an order's row of an event's guest list.
+local function guest_row(tx, order, event)
+    local status, metadata = admission_status(tx, order, event), order.metadata and json.decode(order.metadata)
+    local row = { order = status.order, status = order.status, customer = order.customer, seats = json.list {},
+        places = status.places, admitted = status.admitted, price = order.price, balance = order.balance,
+        currency = order.currency }
+    for _, name in ipairs { "name", "email", "phone" } do
+        local value = (order.contact or {})[name] or type(metadata) == "table" and metadata[name]
+        row[name] = type(value) == "string" and value or nil
+    end
+    for i, seat in ipairs(status.seats) do
+        row.seats[i] = { event = event.id, seat = seat.seat, count = seat.count, type = seat.type }
+        if seat.admitted_at then row.admitted_at = math.max(row.admitted_at or 0, seat.admitted_at) end
+    end
+    return row
+end
+
+local GUESTS_PER_PAGE = 100
+local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a page ends early.
+
+--- Implements `guest-list`, which returns the rows of the given orders, or else one page of an event's live orders.
+local function guest_list(tx, req)
+    local rows, limit, event = {}, req.limit or GUESTS_PER_PAGE, req.event
+    if limit < 1 or limit > helpers.LIST_MAX or #req.orders > helpers.LIST_MAX then
+        deny { code = "BADARG", message = ("a page has 1 to %d orders"):format(helpers.LIST_MAX) }
+    end
+    for i, order in ipairs(req.orders) do rows[i] = guest_row(tx, order, event) end
+    if #rows > 0 then return json.list(rows) end
+    local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = limit }
+    for i, order in ipairs(orders) do
+        if i > 1 and tx:used() >= USED_MAX then break end
+        rows[i] = guest_row(tx, order, event)
+    end
+    more = more or #rows < #orders
+    return helpers.list(rows, more,
+        more and ("guest-list %s --limit %d --after %s"):format(event.id, limit, orders[#rows].id))
+end
+
+--- Returns how much of an order's payments is for one event. If it has tickets for several, they are divided by price.
+local function paid_for(order, event, is_only_event)
+    if is_only_event or order.price == 0 then return order.price - order.balance end
+    local price = 0
+    for _, line in ipairs(order.lines) do price = price + (line.event == event.id and line.total or 0) end
+    return math.floor(price * (1 - order.balance / order.price) + 0.5)
+end
+
+--- Implements `event-totals`, which adds up the tickets, check-ins and payments of up to 1,000 bookings.
+local function event_totals(tx, req)
+    local event = req.event
+    local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }
+    local orders, more = tx:orders { event = event, status = "booked", after = req.after }
+    for i, order in ipairs(orders) do
+        if i > 1 and tx:used() >= USED_MAX then break end
+        local status = admission_status(tx, order, event)
+        totals.bookings, totals.tickets = i, totals.tickets + status.places
+        totals.admitted = totals.admitted + status.admitted
+        totals.paid = totals.paid + paid_for(order, event, #status.seats == #order.seats)
+    end
+    if more or totals.bookings < #orders then totals.after = orders[totals.bookings].id end
+    return totals
+end
+
 local DOOR = { "door", "string", meta = "NAME", help = "the name of the entrance, up to 64 bytes" }
 local UNDO = { "undo", "bool", help = "undo the check-in, so that the tickets are valid again" }
 
@@ -330,5 +392,34 @@ return {
         },
         errors = { NOTFOUND = "The event or the order does not exist." },
         run = list_admitted,
+    },
+    command {
+        name = "guest-list", group = "orders", kind = "transaction", access = "operator", read = "local",
+        since = "0.3.0", response = "GuestList",
+        summary = "List the orders of an event with names, balances and check-ins",
+        example = "guest-list 1",
+        description = [[Lists the held and booked orders of an event, oldest first, with what staff need at the door.]],
+        args = {
+            { "event", "event", help = "the event's ID" },
+            { "orders", "order", many = true, optional = true, meta = "ORDER", help = "only these orders" },
+        },
+        options = {
+            { "limit", "int", help = "the maximum number of orders, from 1 to 1000; defaults to 100" },
+            { "after", "string", meta = "ORDER", help = "continue the list after this order" },
+        },
+        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event or an order does not exist." },
+        run = guest_list,
+    },
+    command {
+        name = "event-totals", group = "events", kind = "transaction", access = "operator", read = "local",
+        since = "0.3.0", response = "EventTotals",
+        summary = "Count the tickets, check-ins and payments of an event",
+        example = "event-totals 1",
+        description = [[Adds up an event's bookings. One response covers up to 1,000 of them. If it has `after`, repeat
+            the command with that option and add the responses.]],
+        args = { { "event", "event", help = "the event's ID" } },
+        options = { { "after", "string", meta = "ORDER", help = "the `after` of the previous response" } },
+        errors = { NOTFOUND = "The event does not exist." },
+        run = event_totals,
     },
 }

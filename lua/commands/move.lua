@@ -43,9 +43,12 @@ local function move(tx, req)
     local seats, admitted = order.seats, admissions().read(tx, order)
     local all, from, to = read_pairs(order, req.seats)
     local answers = helpers.ticket_answers and helpers.ticket_answers.read(order) -- Older nodes store no answers.
+    local before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
     order = tx:reseat(order, all)
     if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
     admissions().follow(tx, order, admitted, seats, from, to)
+    if req.price then require("engine.counter").check_quote(req.price, order.price, order) end
+    if req.method then require("engine.counter").settle_difference(tx, order, before, req) end
     return order
 end
 
@@ -180,13 +183,21 @@ return {
         example = "move 7H2K A1 B1",
         description = [[Replaces seats of a held or booked order in one step. Seats are given in pairs, and a seat may
             be the target of one pair and the source of another. Ticket types and check-ins move with the seats. The
-            order is priced again.]],
+            order is priced again.
+
+            To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
+            `--method`, the price difference is recorded as paid or refunded. Otherwise it stays open.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, pairs = true, meta = "FROM TO",
                 help = "pairs of a current seat and its replacement" },
         },
-        options = { CODE },
+        options = {
+            CODE,
+            { "method", "string", meta = "M", help = "how the price difference was paid or refunded, such as cash" },
+            { "price", "money", meta = "P", help = "the new total that was quoted; fails if the order costs another" },
+            helpers.OVERRIDE,
+        },
         errors = {
             BADARG = "The seats are not in pairs, or the two sides of a pair differ in size.",
             NOTFOUND = "The order or a seat does not exist, or a source seat is not part of the order.",
@@ -194,9 +205,9 @@ return {
             LIMIT = LIMIT,
             DENIED = DENIED,
             EXPIRED = EXPIRED,
-            CONFLICT = ENDED,
+            CONFLICT = "The order was released or cancelled, or its new price differs from `--price`.",
         },
-        run = move,
+        run = helpers.overridable and helpers.overridable(move) or move, -- Older nodes lack the function.
     },
     command {
         name = "set-seats", group = "orders", kind = "transaction", access = "client",

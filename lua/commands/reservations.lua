@@ -1,5 +1,6 @@
 --- The box office's commands for unpaid reservations and for calling off an event: reserve and cancel-orders.
 local attempts = require "engine.payment_attempts"
+local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
@@ -11,11 +12,13 @@ local function reserve(tx, req)
             hint = "add --until, or use book --unpaid for a booking without one" }
     end
     helpers.check_deadline(tx, req["until"])
+    local counter = require "engine.counter"
+    local contact = counter.contact_of(req)
+    if req.answers then require("engine.answers").check(tx, req.seats, req.answers) end
+    if req.unblock then counter.unblock(tx, req.seats) end
     local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
         metadata = helpers.object_text(req.metadata, "metadata") }
-    if req.name or req.email or req.phone then
-        tx:set_contact(order, { name = req.name, email = req.email, phone = req.phone })
-    end
+    if contact then tx:set_contact(order, contact) end
     return tx:extend(order, req["until"], { rules = false })
 end
 
@@ -44,6 +47,7 @@ local function mark_cancelled(tx, event)
     if event.status == "open" or event.attributes.cancelled ~= true then
         local attributes = event.attributes_text ~= "" and event.attributes_text or nil
         tx:event_set(event, { open = false, attributes = helpers.merge_text(attributes, '{"cancelled":true}') })
+        audit.record(tx, "date", "cancelled", event.id)
     end
 end
 
@@ -78,7 +82,7 @@ return {
         summary = "Reserve seats until a date, unpaid",
         example = "reserve 1 ann A1 A2 --until 2027-05-01 --name Ann",
         description = [[Holds seats until a deadline, which may be later than `hold_max` allows, for example for a
-            customer on the phone. When the customer pays, book the order with `confirm --method`. Otherwise it expires
+            customer on the phone. When the customer pays, book the order with `collect`. Otherwise it expires
             at the deadline like any hold. `extend --until` changes the deadline.]],
         args = {
             EVENT,
@@ -92,16 +96,20 @@ return {
             { "phone", "string", help = "the customer's phone number" },
             { "code", "string", many = true, meta = "C", help = "a discount or other code that the policy checks" },
             { "metadata", "json", help = "a JSON object that is stored with the order and returned unchanged" },
+            { "language", "string", meta = "TAG", help = "the language of mails to the customer, such as de" },
+            { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" },
+            { "unblock", "bool", help = "also reserve blocked seats, such as house seats" },
+            helpers.OVERRIDE,
         },
         errors = {
-            BADARG = "The deadline is missing, in the past, or too far ahead.",
+            BADARG = "The deadline is missing, past or too far ahead, or a contact detail or an answer is invalid.",
             NOTFOUND = "The event or a seat does not exist.",
             TAKEN = "A seat is not free, or an area is full.",
             LIMIT = "The request exceeds a limit of the policy.",
             DENIED = "A rule rejects the request, or the event is closed.",
             CONFLICT = "Contact details were given while a node runs a version before 0.3.0.",
         },
-        run = reserve,
+        run = helpers.overridable(reserve),
     },
     command {
         name = "cancel-orders", group = "events", kind = "transaction", access = "operator",

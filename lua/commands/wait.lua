@@ -17,7 +17,7 @@ end
 --- Returns the response for one waiting list entry. `place` is its position in the list.
 local function wait_status(event, wait, place)
     return { event = event.id, customer = wait.customer, count = wait.count, category = wait.category,
-        tickets = tickets_of(wait.types), place = place, since = wait.at }
+        tickets = tickets_of(wait.types), place = place, since = wait.at, contact = wait.contact }
 end
 
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
@@ -61,6 +61,17 @@ local function judge(tx, req)
     if not granted then error(denial, 0) end
 end
 
+local LEVEL_WITH_CONTACTS = 3
+
+--- Returns the contact details that staff have entered for the customer, or nil.
+local function contact_of(tx, req)
+    if not (req.name or req.phone) then return nil end
+    if tx.feature_level < LEVEL_WITH_CONTACTS then
+        deny { code = "CONFLICT", message = "contact details cannot be stored while a node runs an older version" }
+    end
+    return require("engine.counter").contact_of(req)
+end
+
 --- Adds the customer to the waiting list if the rules allow it. Returns a hold immediately if there are free seats that
 --- nobody further ahead can use, or if the customer already has an unconfirmed offer from this list.
 local function wait(tx, req)
@@ -84,7 +95,8 @@ local function wait(tx, req)
         return helpers.with(tx, offer, { already = true })
     end
     judge(tx, req)
-    local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types)
+    local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types,
+        contact_of(tx, req))
     local offers = waiting_list.serve(tx, req.event)
     if offers[joined.key] then return offers[joined.key] end
     return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
@@ -138,11 +150,13 @@ return {
             { "category", "category", meta = "C", help = "only seats of this category" },
             { "code", "string", many = true, meta = "C",
                 help = "a presale, discount or other code that the policy checks" },
+            { "name", "string", help = "the customer's name, which is copied to the hold" },
+            { "phone", "string", help = "the customer's phone number, which is copied to the hold" },
         },
         guest = { args = { "event", "count", "tickets", "category", "code" }, customer = "customer", reserves = true,
             waiting_list = true },
         errors = {
-            BADARG = "The count is less than 1, or more than the event's capacity.",
+            BADARG = "The count is less than 1 or more than the event's capacity, or a contact detail is invalid.",
             NOTFOUND = "The event or the category does not exist.",
             DENIED = "A rule does not let the customer join.",
             CONFLICT = "The event is closed, or the customer is already waiting for different seats.",

@@ -31,6 +31,8 @@ end
 
 local function is_language(text) return #text <= LANGUAGE_BYTES_MAX and text:find "^%a%a[%w%-]*$" end
 
+M.is_name, M.is_email, M.is_language = is_name, is_email, is_language
+
 -- Returns an error message if the decoded contact is invalid, and nil otherwise.
 local function contact_error(contact)
     for key, value in pairs(contact) do

@@ -144,14 +144,15 @@ end
 
 --- Adds a customer to the end of the list.
 ---@param types? string[] The ticket type of each place, with "" for none.
+---@param contact? Contact The details to store with the customer's offer.
 ---@return table wait
-function M.join(tx, event, customer, count, category, codes, types)
+function M.join(tx, event, customer, count, category, codes, types, contact)
     local number, shared = next_number(tx, event)
     tx:set(NEXT, number + 1)
     if shared then tx:set("wait", number + 1) end
     extend_indexed_range(tx, number)
     local wait = { customer = customer, count = count, category = category, codes = codes, at = tx.now,
-        types = types }
+        types = types, contact = contact }
     local key = key_of(event, number)
     tx:set(key, wait)
     tx:set(index_key(event.id, customer), key)
@@ -207,6 +208,7 @@ local function offer(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
         metadata = json.encode { waited_since = wait.at } })
     if not order then return nil, no_room end
+    if wait.contact then tx:set_contact(order, wait.contact) end
     M.leave(tx, wait)
     tx:emit("wait", { event = event.id, order = order.id, customer = wait.customer })
     return order

@@ -263,7 +263,9 @@ function House:raw(line, user, vm)
     if ok and b ~= "" then
         self.last = b
         local verb = list[1]
-        if verb == "hold" or verb == "book" or verb == "best" then self.newest[list[3]] = b end
+        if verb == "hold" or verb == "book" or verb == "best" or verb == "sell" or verb == "reserve" then
+            self.newest[list[3]] = b
+        end
     end
     return ok, a, b, c, d, unknown -- `unknown` is true if there is no such command, which is a bug in the test.
 end

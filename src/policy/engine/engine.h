@@ -35,6 +35,7 @@ struct policy_engine {
     /* Lua registry references. */
     int builtin_commands; /* Tables of the built-in commands, by name. */
     int serve;            /* The function serve() of engine/waiting_list.lua. */
+    int release_due;      /* The function release_due() of engine/house_seats.lua. */
 
     struct loading *loading;                 /* Set while policy_load() is running. */
     struct plugins_loading *plugins_loading; /* Set while plugins_load() is running. */

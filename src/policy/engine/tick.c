@@ -1,18 +1,20 @@
 /* The policy's once-a-minute work (policy_tick()).
  *
- * The `tick` hook runs first. Then the waiting list of each event with free places is served,
- * because a sales window may have opened, a cooldown may have ended, or a new policy may allow what
- * the old one rejected. Both steps depend only on the state, so it is harmless if a new leader
- * repeats them within the same minute. */
+ * The `tick` hook runs first, and house seats that are due are released. Then the waiting list of
+ * each event with free places is served, because a sales window may have opened, a cooldown may
+ * have ended, or a new policy may allow what the old one rejected. All steps depend only on the
+ * state, so it is harmless if a new leader repeats them within the same minute. */
 #include <string.h>
 
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
 
-#define WAIT_PREFIX "wait:"
+#define WAIT_PREFIX        "wait:"
+/* The keys of lua/engine/house_seats.lua. */
+#define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
-#define SERVED_MAX  8
+#define SERVED_MAX         8
 
 static bool has_tick_hook(const struct policy *p)
 {
@@ -41,6 +43,22 @@ static void call_tick_hooks(struct policy *p)
     }
 }
 
+static bool has_keys(const struct store *s, const char *prefix)
+{
+    return store_key_at(s, span_of(prefix), 0).len > 0;
+}
+
+/* Calls release_due(tx) of lua/engine/house_seats.lua. */
+static int release_house_seats(lua_State *L)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->release_due);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_call(L, 1, 0);
+    return 0;
+}
+
+static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, release_house_seats); }
+
 /* The arguments of one policy_tick() call. */
 struct tick_args {
     struct store *store;
@@ -49,8 +67,8 @@ struct tick_args {
     void *arg;
 };
 
-/* Runs one transaction: the `tick` hook if `ev` is NULL, otherwise that event's waiting list.
- * Returns whether there is time for another. */
+/* Runs one transaction: the `tick` hook and the release of house seats if `ev` is NULL, otherwise
+ * that event's waiting list. Returns whether there is time for another. */
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
                                  const struct event *ev)
 {
@@ -60,6 +78,9 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
     if (ev == NULL) {
         call_tick_hooks(p);
+        if (has_keys(t->store, HOUSE_SEATS_PREFIX)) {
+            engine_run_hook(p, house_seats_entry, HOOK_TICK, 0);
+        }
     } else {
         p->freed.event[p->freed.count++] = ev->number;
     }
@@ -132,7 +153,8 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     int served = 0;
     if (begin) {
         engine->tick_cursor_len = 0;
-        more = !has_tick_hook(p) || run_tick_transaction(p, &t, NULL);
+        bool has_work = has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX);
+        more = !has_work || run_tick_transaction(p, &t, NULL);
     }
     while (more) {
         if (!next_list(engine, s, &id)) {
@@ -145,19 +167,7 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     return false;
 }
 
-/* Sets the bool that `arg` points to, and stops the key scan. */
-static bool set_found(void *arg, const struct kv *kv)
-{
-    (void)kv;
-    *(bool *)arg = true;
-    return false;
-}
-
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
-    bool any = has_tick_hook(p);
-    if (!any) {
-        store_keys(s, span_of(WAIT_PREFIX), span_make(NULL, 0), set_found, &any);
-    }
-    return any;
+    return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX);
 }

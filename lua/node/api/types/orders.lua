@@ -139,6 +139,7 @@ object("Wait", "A customer's position on a waiting list.", {
     { "tickets?", "table<string, integer>", "The number of seats wanted for each ticket type." },
     { "place?", "integer", "The position in line, starting at 1. From `wait`, 1001 means 1001 or further back." },
     { "since?", "time", "When the customer joined." },
+    { "contact?", "OrderContact", "The name and phone number that were given." },
     { "waiting?", "boolean", "False if the customer is no longer on the list." },
     { "already?", "boolean", "True if the customer was already on the list." },
     INDEX,

@@ -177,7 +177,12 @@ void builtins_open(lua_State *L)
         luaL_error(L, "engine/waiting_list.lua has no function 'serve'");
     }
     engine_of(vm_of(L))->serve = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pop(L, 2);
+    modules_require(L, "engine.house_seats");
+    if (lua_getfield(L, -1, "release_due") != LUA_TFUNCTION) {
+        luaL_error(L, "engine/house_seats.lua has no function 'release_due'");
+    }
+    engine_of(vm_of(L))->release_due = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_pop(L, 3);
     plugins_open(L);
     open_commands(L);
 }

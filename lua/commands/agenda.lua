@@ -1,0 +1,64 @@
+--- The command `agenda`, which lists events by their start time for the box office.
+local helpers = require "engine.order_helpers"
+
+local PAGE_DEFAULT, CANDIDATES_PER_STEP = 30, 200
+local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a page ends early.
+
+local function title_of(event) return tostring(event.attributes.title or event.attributes.name or "") end
+
+--- Returns whether `event` is another date of `other`: one of the same production, or else one with the same title.
+local function is_other_date(event, other)
+    local production = other.attributes.production
+    return event ~= other and event.attributes.production == production
+        and (production ~= nil or title_of(other) ~= "" and title_of(event) == title_of(other))
+end
+
+--- Returns whether an event passes the request's filters.
+local function matches(req, event)
+    if req.like and not is_other_date(event, req.like) then return false end
+    return not req.title or event.id == req.title or title_of(event):lower():find(req.title:lower(), 1, true) ~= nil
+end
+
+--- Implements `agenda`, which returns the events with the given IDs, or else one page of those that match.
+local function agenda(tx, req)
+    local events, limit, after = json.list(), req.limit or PAGE_DEFAULT, req.after
+    if limit < 1 or limit > helpers.LIST_MAX or #req.events > helpers.LIST_MAX then
+        deny { code = "BADARG", message = ("a page has 1 to %d events"):format(helpers.LIST_MAX) }
+    end
+    for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
+    if #req.events > 0 then return { events = events } end
+    repeat
+        local candidates = tx:events_by_start { from = req.from, after = after, backwards = req.backwards,
+            limit = CANDIDATES_PER_STEP }
+        for _, event in ipairs(candidates) do
+            if matches(req, event) then
+                if #events == limit then return { events = events, after = after.id } end
+                events[#events + 1] = event
+            end
+            after = event
+        end
+        if #candidates < CANDIDATES_PER_STEP then return { events = events } end
+    until tx:used() >= USED_MAX
+    return { events = events, after = after.id }
+end
+
+return command {
+    name = "agenda", group = "events", kind = "transaction", access = "client", read = "local",
+    since = "0.3.0", response = "Agenda",
+    summary = "List events by their start time, with their seat counts",
+    example = "agenda --from 2026-05-01 --limit 10",
+    description = [[Lists one page of events in the order of their start times. Events without one come last. If the
+        response has `after`, repeat the command with that option to get the next page.]],
+    args = { { "events", "string", many = true, optional = true, meta = "EVENT",
+        help = "only these events, as far as they exist" } },
+    options = {
+        { "from", "time", meta = "T", help = "begin at this start time" },
+        { "backwards", "bool", help = "list the events before `--from`, latest first" },
+        { "title", "string", meta = "TEXT", help = "only events whose title contains this text, or that have this ID" },
+        { "like", "event", meta = "E", help = "only the other dates of this event's production, or with its title" },
+        { "limit", "int", help = "the maximum number of events, from 1 to 1000; defaults to 30" },
+        { "after", "event", meta = "E", help = "the `after` of the previous response" },
+    },
+    errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event of `--like` or `--after` does not exist." },
+    run = agenda,
+}

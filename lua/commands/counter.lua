@@ -1,0 +1,157 @@
+--- The commands of the box office's counter: sell, collect and set-contact.
+local helpers = require "engine.order_helpers"
+
+-- Returns the module engine.counter. It is loaded on use, because a copy of this file must load on older nodes.
+local function counter() return require "engine.counter" end
+
+--- Books the request's seats. Hooks such as the mail plugin's read the email address when an order is booked, so an
+--- order that has one starts as a hold.
+local function book(tx, req, contact)
+    local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
+    local options = { customer = req.customer, seats = req.seats }
+    if contact and contact.email then
+        options.hold = true
+        return tx:confirm(tx:set_contact(tx:take(options), contact), payment)
+    end
+    for name, value in pairs(payment) do options[name] = value end
+    local order = tx:take(options)
+    return contact and tx:set_contact(order, contact) or order
+end
+
+--- Implements `sell`, which books seats and records the payment and the customer's details.
+local function sell(tx, req)
+    if not req.method and not req.unpaid then
+        deny { code = "BADARG", message = "a sale needs a payment method",
+            hint = "add --method cash, card or comp, or --unpaid" }
+    end
+    if req.answers then require("engine.answers").check(tx, req.seats, req.answers) end
+    if req.unblock then counter().unblock(tx, req.seats) end
+    local order = book(tx, req, counter().contact_of(req))
+    counter().check_quote(req.price, order.price, order)
+    return order
+end
+
+--- Implements `collect`, which records the payment of an order's whole balance, and books the order if it is a hold.
+local function collect(tx, req)
+    local order = req.order
+    if not req.method then deny { code = "BADARG", message = "a payment needs --method" } end
+    helpers.need_live(order)
+    if order.status == "booked" and order.balance == 0 then
+        deny { code = "CONFLICT", message = "the order is already paid, so this payment was not recorded" }
+    end
+    counter().check_quote(req.amount, order.balance, order)
+    local payment = { method = req.method, reference = req.reference }
+    if order.status == "held" then return tx:confirm(order, payment) end
+    return (tx:pay(order, payment))
+end
+
+--- Returns the order's metadata as a table, or an empty one if it is not a JSON object.
+local function metadata_of(order)
+    local metadata = order.metadata and json.decode(order.metadata)
+    return type(metadata) == "table" and metadata or {}
+end
+
+--- Implements `set-contact`. The shop and many programs also keep the details in the metadata, so those are corrected
+--- too. Otherwise the old ones would remain in responses and searches.
+local function set_contact(tx, req)
+    local order = req.order
+    if not (req.name or req.email or req.phone or req.language) then
+        deny { code = "BADARG", message = "nothing to set", hint = "give --name, --email, --phone or --language" }
+    end
+    helpers.need_live(order)
+    local metadata, stored, changes = metadata_of(order), order.contact or {}, {}
+    for _, name in ipairs { "name", "email", "phone", "language" } do
+        if type(metadata[name]) == "string" then
+            stored[name] = stored[name] or metadata[name]
+            if req[name] and req[name] ~= metadata[name] then
+                changes[#changes + 1] = ('"%s":%s'):format(name, req[name] == "" and "null" or json.encode(req[name]))
+            end
+        end
+    end
+    local contact = counter().contact_of(req, stored)
+    if #changes > 0 then
+        tx:amend(order, { metadata = helpers.merge_text(order.metadata, "{" .. table.concat(changes, ",") .. "}") })
+    end
+    return tx:set_contact(order, contact)
+end
+
+local ORDER = { "order", "order", help = "the order's ID" }
+local METHOD = { "method", "string", meta = "M", help = "how the customer has paid, such as cash, card or comp" }
+local REFERENCE = { "reference", "string", meta = "R", help = "a receipt number" }
+local NAME = { "name", "string", help = "the customer's name" }
+local EMAIL = { "email", "string", help = "the customer's email address" }
+local PHONE = { "phone", "string", help = "the customer's phone number" }
+local LANGUAGE = { "language", "string", meta = "TAG", help = "the language of mails to the customer, such as de" }
+local OLD_NODE = "a node runs a version before 0.3.0"
+
+return {
+    command {
+        name = "sell", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Order",
+        summary = "Sell seats at the counter",
+        example = "sell 1 ann A1 A2 --method cash --name Ann",
+        description = [[Books seats like `book`, and records the payment and the customer's contact details in the same
+            transaction. If the plugin `mail` is installed, a customer with an email address gets the tickets by mail.
+            The rules evaluate such a sale as a hold that is confirmed at once.]],
+        args = {
+            { "event", "event", help = "the event's ID" },
+            { "customer", "customer", help = "the customer's ID, which you choose" },
+            { "seats", "seat", many = true, help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" },
+        },
+        options = {
+            METHOD, REFERENCE,
+            { "unpaid", "bool", help = "leave the balance open, for example until the customer arrives" },
+            { "price", "money", meta = "P", help = "the quoted total; fails if the order costs another amount" },
+            NAME, EMAIL, PHONE, LANGUAGE,
+            { "code", "string", many = true, meta = "C", help = "a discount or other code that the policy checks" },
+            { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" },
+            { "unblock", "bool", help = "also sell blocked seats, such as house seats" },
+            helpers.OVERRIDE,
+        },
+        errors = {
+            BADARG = "Neither `--method` nor `--unpaid` is given, or a contact detail or an answer is invalid.",
+            NOTFOUND = "The event or a seat does not exist.",
+            TAKEN = "A seat is not free, or an area is full.",
+            LIMIT = "The request exceeds a limit of the policy.",
+            DENIED = "A rule rejects the request, or the event is closed.",
+            CONFLICT = "The price differs from `--price`, or " .. OLD_NODE .. ".",
+        },
+        run = helpers.overridable(sell),
+    },
+    command {
+        name = "collect", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Order",
+        summary = "Record that a customer has paid what is due",
+        example = "collect 7H2K 2500 --method cash",
+        description = [[Records the payment of an order's whole balance. A reservation or another hold is booked in the
+            same transaction. The amount must equal the balance, so two clerks cannot both record the payment.]],
+        args = { ORDER, { "amount", "money", help = "the amount that was received, in minor units" } },
+        options = { METHOD, REFERENCE },
+        errors = {
+            BADARG = "The method is missing or invalid.",
+            NOTFOUND = "The order does not exist.",
+            DENIED = "A rule or the policy's `pay` hook rejects the request.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The amount is not the balance, the order is paid or has ended, or " .. OLD_NODE .. ".",
+        },
+        run = collect,
+    },
+    command {
+        name = "set-contact", group = "orders", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Order",
+        summary = "Correct the name, email address or phone number of an order",
+        example = "set-contact 7H2K --name Anne",
+        description = [[Changes the given contact details of a held or booked order, and keeps the others. An empty
+            value removes a detail. A member of the metadata with the same name is changed too. The tickets stay
+            valid.]],
+        args = { ORDER },
+        options = { NAME, EMAIL, PHONE, LANGUAGE },
+        errors = {
+            BADARG = "No detail is given, or one is invalid.",
+            NOTFOUND = "The order does not exist.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order was released or cancelled, or " .. OLD_NODE .. ".",
+        },
+        run = set_contact,
+    },
+}

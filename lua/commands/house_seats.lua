@@ -1,0 +1,123 @@
+--- The commands for house seats: keep-house-seats, release-house-seats and house-seats.
+
+-- Returns the module engine.house_seats. It is loaded on use, because a copy of this file must load on older nodes.
+local function house_seats() return require "engine.house_seats" end
+
+local LEVEL_WITH_HOUSE_SEATS = 3
+
+--- Returns the events that a request covers: all dates of the event's production, or else the event itself.
+local function run_of(tx, req)
+    local productions = require "engine.productions"
+    local production = not req.one_date and productions.of_event(tx, req.event)
+    return production and productions.events(tx, production.id) or { req.event }
+end
+
+--- Returns the labels of the request's seats. Rejects standing places and seats of other events.
+local function labels_of(req)
+    local labels = {}
+    for i, place in ipairs(req.seats) do
+        if not place.seat or place.event ~= req.event then
+            deny { code = "BADARG", message = "SEAT is not a numbered seat of this event", seat = place.label }
+        end
+        labels[i] = place.label
+    end
+    return labels
+end
+
+--- Implements `keep-house-seats`, which blocks seats at every date whose release time is still ahead.
+local function keep(tx, req)
+    if tx.feature_level < LEVEL_WITH_HOUSE_SEATS then
+        deny { code = "CONFLICT", message = "house seats cannot be used while a node runs an older version" }
+    elseif not req.release then
+        deny { code = "BADARG", message = "house seats need a release time",
+            hint = "add --release, such as --release 2h, or use block for seats that stay off sale" }
+    end
+    local labels, response = labels_of(req), { dates = 0, seats = 0, skipped = json.list() }
+    for _, event in ipairs(run_of(tx, req)) do
+        if event.starts_at and event.starts_at - req.release > tx.now and not event.attributes.cancelled then
+            local skipped = house_seats().keep(tx, event, labels, req.release)
+            response.dates, response.seats = response.dates + 1, response.seats + #labels - #skipped
+            if #skipped > 0 then table.insert(response.skipped, { event = event.id, seats = json.list(skipped) }) end
+        end
+    end
+    if response.dates == 0 then
+        deny { code = "CONFLICT", message = "no date starts late enough for this release time",
+            hint = req.event.starts_at and "choose a shorter time before the start" or "give the event a start time" }
+    end
+    return response
+end
+
+--- Implements `release-house-seats`, which puts house seats on sale before their release time.
+local function release(tx, req)
+    local chosen, response = {}, { dates = 0, seats = 0, skipped = json.list() }
+    for _, label in ipairs(labels_of(req)) do chosen[label] = true end
+    for _, event in ipairs(run_of(tx, req)) do
+        local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)
+        response.dates, response.seats = response.dates + math.min(count, 1), response.seats + count
+    end
+    return response
+end
+
+--- Implements `house-seats`, which lists an event's house seats by label.
+local function list(tx, req)
+    local rows, start = json.list(), req.event.starts_at
+    for label, before_ms in pairs(house_seats().of(tx, req.event)) do
+        rows[#rows + 1] = { seat = label, release_ms = before_ms, release_at = start and start - before_ms }
+    end
+    table.sort(rows, function(a, b) return a.seat < b.seat end)
+    return rows
+end
+
+local EVENT = { "event", "event", help = "the ID of any date of the production" }
+local ONE_DATE = { "one-date", "bool", help = "only this event, not the other dates of its production" }
+
+return {
+    command {
+        name = "keep-house-seats", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "HouseSeatsChanged",
+        summary = "Keep seats off sale for a whole run, until shortly before each date",
+        example = "keep-house-seats 1 A1 A2 --release 2h",
+        description = [[Blocks seats at every date of the event's production, and puts them on sale automatically a set
+            time before each date starts. Seats that are already taken at a date are skipped and listed. Repeat the
+            command to change the release time, or to include dates that were added later.
+
+            To sell a house seat without releasing it first, use `sell --unblock` or `reserve --unblock`.]],
+        args = { EVENT, { "seats", "seat", many = true, help = "the seats, such as A1 or A1..A8" } },
+        options = {
+            { "release", "duration", help = "how long before the start the seats go on sale; required" }, ONE_DATE,
+        },
+        errors = {
+            BADARG = "`--release` is missing, or a place is not a numbered seat of the event.",
+            NOTFOUND = "The event or a seat does not exist.",
+            CONFLICT = "The release time has passed for every date, or a node runs a version before 0.3.0.",
+        },
+        run = keep,
+        again = function() return { already = true } end,
+    },
+    command {
+        name = "release-house-seats", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "HouseSeatsChanged",
+        summary = "Put the house seats of a whole run on sale now",
+        example = "release-house-seats 1 A1 A2",
+        description = [[Unblocks house seats at every date of the event's production. Seats that are blocked for another
+            reason stay blocked.]],
+        args = { EVENT, { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" } },
+        options = { ONE_DATE },
+        errors = {
+            BADARG = "A place is not a numbered seat of the event.",
+            NOTFOUND = "The event or a seat does not exist.",
+        },
+        run = release,
+        again = function() return { already = true } end,
+    },
+    command {
+        name = "house-seats", group = "events", kind = "transaction", access = "operator", read = "local",
+        since = "0.3.0", response = "HouseSeat[]",
+        summary = "List the house seats of an event",
+        example = "house-seats 1",
+        description = [[Lists the house seats of one event, each with the time at which it goes on sale.]],
+        args = { { "event", "event", help = "the event's ID" } },
+        errors = { NOTFOUND = "The event does not exist." },
+        run = list,
+    },
+}

@@ -1,0 +1,88 @@
+--- The command `customer`, which gathers the orders of one person. Usher has no accounts, so a person is recognized by
+--- the customer IDs and the contact details of their orders.
+
+local ORDERS_MAX = 200
+local CANDIDATES_MAX = 1000
+
+--- Runs a built-in command, and raises its error if it fails.
+local function call(name, arguments)
+    local response, message, code, hint = usher.call("usher:" .. name, arguments)
+    if not response then error({ code = code, message = message, hint = hint }, 0) end
+    return response
+end
+
+--- Returns the name, email address and phone number of an order, from its contact details or else its metadata.
+local function details_of(order)
+    local details, metadata = {}, type(order.metadata) == "table" and order.metadata or {}
+    for _, name in ipairs { "name", "email", "phone" } do
+        local value = (order.contact or {})[name] or metadata[name]
+        details[name] = type(value) == "string" and value ~= "" and value or nil
+    end
+    return details
+end
+
+--- Returns whether two email addresses that one search has found are the same. The search has already compared the
+--- two forms of an international domain name, so a label in one form is accepted for a label in the other.
+local function is_same_address(a, b)
+    local function pattern(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
+    local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
+    return a:lower() == b:lower() or pattern(a, ASCII_FORM) == pattern(b, UNICODE_FORM)
+        or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
+end
+
+--- Returns the search results that have the person's email address, or else their phone number and their name. A
+--- name alone is not enough, because different people share it.
+local function matching_orders(person)
+    local text, found = person.email or person.name and person.phone, {}
+    if not text then return found end
+    local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
+    if not rows and code ~= "BADARG" then error({ code = code, message = message }, 0) end
+    for _, row in ipairs(rows or {}) do
+        if person.email and row.email and is_same_address(person.email, row.email)
+            or not person.email and row.phone and row.name and row.name:lower() == person.name:lower() then
+            found[#found + 1] = row
+        end
+    end
+    return found
+end
+
+--- Converts an order to a row of the response.
+local function row_of(order)
+    local row = details_of(order)
+    for _, name in ipairs { "order", "status", "customer", "seats", "price", "currency", "booked_at", "balance",
+        "refund_owed" } do
+        row[name] = order[name]
+    end
+    return row
+end
+
+--- Implements `customer`, which returns a person's details, customer IDs and orders.
+local function customer(_, req)
+    local first = call("order", { order = req.order })
+    local response, seen = details_of(first), { [first.customer] = true }
+    response.customers, response.orders = json.list { first.customer }, json.list()
+    for _, row in ipairs(matching_orders(response)) do
+        if not seen[row.customer] then table.insert(response.customers, row.customer) end
+        seen[row.customer] = true
+    end
+    for _, id in ipairs(response.customers) do
+        local room = ORDERS_MAX - #response.orders
+        local orders = room > 0 and call("orders", { customer = id, limit = room }) or { { more = true } }
+        if orders[1] and orders[#orders].more then response.more = table.remove(orders).more end
+        for i = #orders, 1, -1 do table.insert(response.orders, row_of(orders[i])) end
+    end
+    return response
+end
+
+return command {
+    name = "customer", kind = "node", group = "orders", access = "operator",
+    since = "0.3.0", response = "Person",
+    summary = "Show all orders of the person who made an order",
+    example = "customer 7H2K",
+    description = [[Finds the customer IDs that belong to the same person as an order, and lists up to 200 of their
+        orders. Orders belong to one person if they have the same email address. If the given order has none, they need
+        the same name and phone number. To erase the person, run `forget` for each of the customer IDs.]],
+    args = { { "order", "string", meta = "ORDER", help = "the ID of any of the person's orders" } },
+    errors = { NOTFOUND = "The order does not exist." },
+    run = customer,
+}

@@ -1,0 +1,93 @@
+--- House seats are blocked seats that go on sale automatically a set time before their event starts.
+---
+--- The internal key `house/EVENT` maps the label of each house seat to that time in milliseconds. It is relative, so
+--- the release follows an event whose start changes. A seat stops being a house seat when someone unblocks it.
+local M = {}
+
+local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
+local REASON = "house seat"
+local KEYS_PER_PAGE = 500
+local EVENTS_PER_TICK = 16 -- Each release may serve a waiting list in the same transaction.
+local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a tick ends.
+
+local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
+
+--- Returns an event's house seats: for each label, how many milliseconds before the start the seat is released.
+---@param tx Tx
+---@param event Event
+---@return table<string, integer>
+function M.of(tx, event)
+    local seats = tx:get(PREFIX .. event.id) or {}
+    for label in pairs(seats) do
+        if not is_house_seat(event:seat(label)) then seats[label] = nil end
+    end
+    return seats
+end
+
+local function save(tx, event, seats) tx:set(PREFIX .. event.id, next(seats) and seats or nil) end
+
+--- Makes seats of an event house seats, or changes their release time. Returns the labels of those that it skipped,
+--- because they are taken, blocked for another reason, or not in the event's chart.
+---@param tx Tx
+---@param event Event
+---@param labels string[]
+---@param before_ms integer How long before the start the seats are released.
+---@return string[] skipped
+function M.keep(tx, event, labels, before_ms)
+    local seats, free, skipped = M.of(tx, event), {}, {}
+    for _, label in ipairs(labels) do
+        local seat = event:seat(label)
+        if seat and seat.status == "free" then free[#free + 1] = seat end
+        if seat and seat.status == "free" or is_house_seat(seat) then
+            seats[seat.label] = before_ms
+        else
+            skipped[#skipped + 1] = label
+        end
+    end
+    if #free > 0 then tx:block(free, REASON) end
+    save(tx, event, seats)
+    return skipped
+end
+
+--- Puts on sale those house seats of an event that `is_chosen` selects, and returns their number.
+---@param tx Tx
+---@param event Event
+---@param is_chosen fun(label: string, before_ms: integer): boolean
+---@return integer
+function M.release(tx, event, is_chosen)
+    local seats, chosen = M.of(tx, event), {}
+    for label, before_ms in pairs(seats) do
+        if is_chosen(label, before_ms) then chosen[#chosen + 1], seats[label] = event:seat(label), nil end
+    end
+    if #chosen > 0 then tx:unblock(chosen) end
+    if tx:get(PREFIX .. event.id) then save(tx, event, seats) end
+    return #chosen
+end
+
+--- Releases the due house seats of the event that a key belongs to. Returns whether any were due.
+local function release_key(tx, key)
+    local event = tx:event(key:sub(#PREFIX + 1))
+    if not event then return tx:set(key, nil) end
+    local left_ms = (event.starts_at or math.maxinteger) - tx.now
+    for _, before_ms in pairs(tx:get(key)) do
+        if before_ms >= left_ms then
+            M.release(tx, event, function(_, own_ms) return own_ms >= left_ms end)
+            return true
+        end
+    end
+end
+
+--- Releases the house seats whose time has come. The leader calls this once a minute.
+---@param tx Tx
+function M.release_due(tx)
+    local released, keys = 0, {}
+    repeat
+        keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE)
+        for _, key in ipairs(keys) do
+            if release_key(tx, key) then released = released + 1 end
+            if released == EVENTS_PER_TICK or tx:used() >= USED_MAX then return end
+        end
+    until #keys < KEYS_PER_PAGE
+end
+
+return M
