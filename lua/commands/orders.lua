@@ -45,7 +45,7 @@ end
 -- which older versions allowed.
 local function rules_of(tx, event)
     local out = { event = event.id, ruleset = helpers.or_null(tx, event.ruleset) }
-    if event.ruleset ~= "" and not tx:rulesets()[event.ruleset] then
+    if event.ruleset ~= "" and not tx:settings().rulesets[event.ruleset] then
         out.missing = true
         return out
     end

@@ -18,7 +18,7 @@ local EVENT_NAMES = "event status chart area_counts attributes currency ruleset 
 local CHART_NAMES = "chart seats areas categories rows"
 local WAIT_NAMES = "event customer count place since category tickets"
 local CODE_NAMES = "code kind declared used left amount percent per uses unlimited per_customer per_event events from"
-    .. " to currency text"
+    .. " to currency text price_list"
 local ADMISSION_NAMES = "order event customer seats admitted places"
 
 local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")

@@ -6,7 +6,7 @@ local M = {}
 M.MOST = 8
 local TEXT_BYTES_MAX = 60
 local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true,
-    same_base = true }
+    same_base = true, skip_free = true }
 
 -- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
 -- more than three decimals, because rounding it silently could change a price.
@@ -33,9 +33,10 @@ local function charge_error(one)
     end
     if one.per ~= nil and one.per ~= "ticket" and one.per ~= "order" then return 'per must be "ticket" or "order"' end
     if one.per == "ticket" and one.percent then return "percent applies to the whole order, not per ticket" end
-    for _, key in ipairs { "included", "refundable", "same_base" } do
+    for _, key in ipairs { "included", "refundable", "same_base", "skip_free" } do
         if one[key] ~= nil and type(one[key]) ~= "boolean" then return key .. " must be true or false" end
     end
+    if one.skip_free and one.percent then return "skip_free applies only to a fixed price" end
     if one.included and (one.price or one.percent) < 0 then return "an included charge cannot be negative" end
     if one.same_base and (one.included or not one.percent) then
         return "same_base applies only to a percentage that is added to the price"
@@ -64,7 +65,7 @@ function M.read(list)
         seen[one.text] = true
         out[i] = { text = one.text, price = one.price or 0, rate = one.percent and rate_of(one.percent) or 0,
             per_ticket = one.per == "ticket", included = one.included == true, kept = one.refundable == false,
-            same_base = one.same_base == true }
+            same_base = one.same_base == true, skip_free = one.skip_free == true }
     end
     return out
 end
@@ -75,7 +76,15 @@ end
 function M.describe(one)
     return { text = one.text, per = one.per_ticket and "ticket" or "order",
         price = one.rate == 0 and one.price or nil, percent = one.rate ~= 0 and one.rate / 1000 or nil,
-        included = one.included or nil, refundable = not one.kept, same_base = one.same_base or nil }
+        included = one.included or nil, refundable = not one.kept, same_base = one.same_base or nil,
+        skip_free = one.skip_free or nil }
 end
+
+--- Returns what an order costs, and the amount of each of its charges. Sales use the same calculation.
+---@param list table[] The charges, as M.read returns them.
+---@param prices integer[] The price of each ticket.
+---@return integer total
+---@return integer[] amounts
+function M.total(list, prices) return require("engine.rule_runner").order_total(list, prices) end
 
 return M

@@ -81,6 +81,7 @@ local FIELDS = {
     uses = COUNT, per_customer = COUNT, per_event = COUNT, from = TIME, to = TIME,
     unlimited = { function(v) return type(v) == "boolean" end, "true or false" },
     events = { is_event_list, "a list of event IDs" },
+    price_list = { function(v) return type(v) == "string" end, "the ID of a price list" },
     currency = { function(v) return type(v) == "string" and v:find "^%u%u%u$" end, 'an ISO 4217 code such as "EUR"' },
     text = { function(v) return is_text(v, TEXT_BYTES_MAX) end, ("a text of 1 to %d bytes"):format(TEXT_BYTES_MAX) },
 }
@@ -223,9 +224,9 @@ function M.set(tx, text, spec)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = problem } end
-    if not M.declared(tx) then
-        deny { code = "CONFLICT", message = "the active policy does not accept codes",
-            hint = "add `codes = {}` to the policy and deploy it" }
+    if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
+        deny { code = "CONFLICT", message = "no event accepts codes",
+            hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
     end
     check_not_declared(tx, name)
     local old = tx:get(M.PREFIX .. name)

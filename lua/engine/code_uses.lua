@@ -1,4 +1,5 @@
---- Applies codes to orders and counts their uses, for a policy that has the key `codes`.
+--- Applies codes to orders and counts their uses. It runs for the events of productions, and for all events if the
+--- policy has the key `codes`.
 ---
 --- Each held or booked order has a record of the codes that it uses, with the terms that they had when it began to use
 --- them. After every change of an order, `save` adds the difference between its old and new record to the counters, so
@@ -9,6 +10,7 @@ local charges = require "engine.charges"
 local code_data = require "engine.code_data"
 local gift_cards = require "engine.gift_cards"
 local policy = require "engine.policy"
+local price_lists = require "engine.price_lists"
 
 local M = {}
 
@@ -76,6 +78,17 @@ local function discount_text(uses, name, code)
     return text
 end
 
+--- Returns the record of a code that an order begins to use, in addition to its `uses`.
+---@param uses CodeUse[]
+---@param name string The code in its normal form.
+---@param code CodeSpec
+---@return CodeUse
+function M.new_use(uses, name, code)
+    local discounts = code.kind == "voucher" or code.kind == "pass"
+    return { code = name, kind = code.kind, per = code.per, text = discounts and discount_text(uses, name, code) or nil,
+        amount = discounts and code.amount or nil, percent = code.kind == "pass" and 100 or code.percent }
+end
+
 --- Returns the codes that an order will use, as a list of CodeUse: its current ones, followed by the request's new
 --- codes. It stores nothing.
 ---@param order Order|nil
@@ -88,10 +101,7 @@ local function planned_uses(tx, order)
     for _, name in ipairs(names) do
         local code = not find_use(uses, name) and code_data.find(tx, name)
         if code and not is_spent_by_request(tx, name, code) then
-            local discounts = code.kind == "voucher" or code.kind == "pass"
-            uses[#uses + 1] = { code = name, kind = code.kind, per = code.per,
-                text = discounts and discount_text(uses, name, code) or nil, amount = discounts and code.amount or nil,
-                percent = code.kind == "pass" and 100 or code.percent }
+            uses[#uses + 1] = M.new_use(uses, name, code)
             new[name] = true
         end
     end
@@ -127,7 +137,10 @@ local function event_problem(tx, name, code, places)
     for _, id in ipairs(code.events or {}) do allowed[id] = true end
     for _, place in ipairs(places) do
         local event = place.event
-        if code.events and not allowed[event.id] then return "the code is not valid for event " .. event.id end
+        if code.events and not allowed[event.id]
+            or code.price_list and price_lists.id_of_event(tx, event) ~= code.price_list then
+            return "the code is not valid for event " .. event.id
+        end
         if currency and event.currency ~= currency then return "the code is valid only for prices in " .. currency end
     end
 end
@@ -197,15 +210,17 @@ local RULE = policy.rule {
 
 -- ---- Discounts --------------------------------------------------------------------
 
--- Returns the order's discounts as charges. Percentages come first, so that they apply only to the tickets. If
--- the order's events have different rulesets, each is charged separately, and the first gets the discounts per order.
-local function discounts(tx, ask, event)
+--- Returns the discounts of these codes as charges. Percentages come first, so that they apply only to the tickets.
+---@param uses CodeUse[]
+---@param is_first boolean If an order's events are charged separately, only the first gets the discounts per order.
+---@return Charge[]
+function M.discounts(uses, is_first)
     local list, percentages = {}, 0
-    for _, use in ipairs((planned_uses(tx, ask.order))) do
+    for _, use in ipairs(uses) do
         if use.percent then
             percentages = percentages + 1
             table.insert(list, percentages, { text = use.text, percent = -use.percent })
-        elseif use.amount and (use.per == "ticket" or event == ask.seats[1].event) then
+        elseif use.amount and (use.per == "ticket" or is_first) then
             list[#list + 1] = { text = use.text, price = -use.amount, per = use.per }
         end
     end
@@ -218,7 +233,7 @@ local function with_discounts(own)
     local fixed = {}
     for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
     return function(tx, ask, event)
-        local list, rest = discounts(tx, ask, event), fixed
+        local list, rest = M.discounts(planned_uses(tx, ask.order), event == ask.seats[1].event), fixed
         if type(own) == "function" then rest = own(tx, ask, event) end
         if #list == 0 or not charges.read(rest) then return rest end -- The caller reports invalid charges.
         if #list + #(rest or {}) > charges.MOST then
@@ -401,14 +416,15 @@ local function with_hooks(own)
     return out
 end
 
---- Adds the rule, the discounts and the hooks for codes to a validated policy and to each of its rulesets.
+--- Adds the rule, the discounts and the hooks for codes to a validated policy and to each of its rulesets. Without the
+--- key `codes`, it adds them only to the ruleset for productions.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
 ---@param specs any The value of the policy's key `codes`.
 ---@return string|nil problem An error message if that value is invalid.
 function M.install(validated, specs)
-    if type(specs) ~= "table" then return "a table of codes is expected" end
-    local declared, sets = {}, { validated }
-    for text, spec in pairs(specs) do
+    if specs ~= nil and type(specs) ~= "table" then return "a table of codes is expected" end
+    local declared, sets = {}, { specs and validated or validated.rulesets[price_lists.RULESET] }
+    for text, spec in pairs(specs or {}) do
         if type(text) ~= "string" then return "each key must be a code" end
         local name = code_data.normalize(text)
         local code, problem = code_data.read(name, spec)
@@ -417,7 +433,7 @@ function M.install(validated, specs)
     end
     -- hooks_free_codes() in src/policy/rules/order_hooks.c calls this.
     function validated.free_codes(tx, order) shrink(tx, order, nil, is_live(order) and order) end
-    for _, set in pairs(validated.rulesets) do sets[#sets + 1] = set end
+    for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do
         set.codes, set.rules = declared, prepended(RULE, set.rules)
         for verb in pairs(RULE.on) do set.judges[verb] = prepended(RULE, set.judges[verb]) end

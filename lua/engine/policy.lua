@@ -323,7 +323,7 @@ end
 
 local SETTINGS = { types = true, hold_ttl = true, hold_max = true, wait_ttl = true, late_confirm = true, best = true,
     rules = true, price = true, charges = true, questions = true, hooks = true, settings = true }
-local POLICY = { name = true, rulesets = true, commands = true, codes = true }
+local POLICY = { name = true, rulesets = true, commands = true, codes = true, productions = true }
 for key in pairs(SETTINGS) do POLICY[key] = true end
 
 -- Validates and converts a list of charges. A function is returned unchanged, and its result is validated at each call.
@@ -367,6 +367,28 @@ end
 
 local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rules = {}, hooks = {} }
 
+--- The name of the ruleset that the events of productions use. `tx:rulesets` does not list it.
+M.PRODUCTIONS_RULESET = "usher.productions"
+
+--- Returns the ruleset for the events of productions. It inherits from `base` like any other, but by default its prices
+--- and charges come from price lists. The rule for sale dates runs first, unless the ruleset has one with that name.
+local function productions_ruleset(spec, base, level)
+    check_type("policy: productions", spec, "table", level + 1)
+    check_keys("policy: productions", spec or {}, SETTINGS, level + 1)
+    local price_lists, defaults = require "engine.price_lists", {}
+    for key, value in pairs(base) do defaults[key] = value end
+    defaults.price, defaults.charges, defaults.types = price_lists.price, price_lists.charges, nil
+    local set = settings(spec or {}, defaults, "policy: productions", level + 1)
+    set.shares_charges = price_lists.shares_charges -- charges_find() in src/policy/rules/party_charges.c calls this.
+    local sale_dates = require("engine.sale_dates").rule
+    for _, one in ipairs(set.rules) do
+        if one.name == sale_dates.name then return set end
+    end
+    set.rules = table.move(set.rules, 1, #set.rules, 2, { sale_dates })
+    set.judges = rules_by_verb(set.rules)
+    return set
+end
+
 --- Validates and normalizes the policy that policy.lua returns. By default there are no rules, and a hold lasts 10
 --- minutes and can be extended to 30. A ruleset inherits the settings that it omits.
 ---@param spec table
@@ -391,10 +413,10 @@ function M.policy(spec)
         check_keys("ruleset " .. name, set, SETTINGS, 2)
         out.rulesets[name] = settings(set, base, "ruleset " .. name, 2)
     end
-    if spec.codes ~= nil then
-        local problem = require("engine.code_uses").install(out, spec.codes)
-        if problem then error("policy: codes: " .. problem, 2) end
-    end
+    out.rulesets[M.PRODUCTIONS_RULESET] = out.rulesets[M.PRODUCTIONS_RULESET]
+        or productions_ruleset(spec.productions, base, 2)
+    local problem = require("engine.code_uses").install(out, spec.codes)
+    if problem then error("policy: codes: " .. problem, 2) end
     return out
 end
 

@@ -215,6 +215,10 @@ M.where = nil
 ---@type fun(name: string)
 M.begin_rule = nil
 
+--- Implements `total` of engine/charges.lua. The VM sets this field.
+---@type fun(charges: table[], prices: integer[]): integer, integer[]
+M.order_total = nil
+
 --- Works like `pcall`. The VM replaces it with a version that also records the traceback of an error.
 M.protected_call = pcall
 

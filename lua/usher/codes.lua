@@ -22,6 +22,7 @@ local M = {}
 ---@field per_customer? integer How often one customer can use the code.
 ---@field per_event? integer For a code that counts tickets, how many of them can be for one event.
 ---@field events? string[] The IDs of the events for which the code is valid. The default is all events.
+---@field price_list? string Limits the code to the productions that use this price list.
 ---@field from? integer|string The time from which the code is accepted, such as `"2026-05-01 10:00 Europe/Berlin"`.
 ---@field to? integer|string The time from which it is no longer accepted. Orders that already use it keep it.
 ---@field currency? string The currency of `amount`. A gift card without one takes that of its first payment.
@@ -52,7 +53,8 @@ function M.has(ask, code) return code_data.has(ask, code) end
 function M.get(tx, code) return code_data.describe(tx, code_data.normalize(code)) end
 
 --- Stores a code, or replaces its definition. Orders that already use it keep their terms, and their uses still count.
---- Rejects the request if the definition is invalid, or if the policy declares the code or has no key `codes`.
+--- Rejects the request if the definition is invalid, if the policy declares the code, or if there is neither a price
+--- list nor a key `codes` in the policy.
 ---@param tx Tx The transaction.
 ---@param code string The code, up to 40 bytes.
 ---@param spec CodeSpec Its definition.

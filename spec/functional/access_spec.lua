@@ -19,6 +19,7 @@ local LEVEL = {
         arrange-chart arrangement
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs
+        set-price-list price-list price-lists remove-price-list preview-prices
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys

@@ -119,6 +119,8 @@ describe("the examples of commands", function()
         words["HF9F9%-ZR5BX%-Z3PSX%-4VPZA"] = must("tickets", must("book", "1", "ann", "A1").order).tickets[1].code
     end
     PREPARE["set-code"] = function() must("deploy-policy", "return policy { codes = {} }") end
+    PREPARE["price-list"] = function() must("set-price-list", "evening", '{"currency":"EUR","prices":{"a":"1"}}') end
+    PREPARE["remove-price-list"] = PREPARE["price-list"]
     PREPARE["remove-code"] = function()
         PREPARE["set-code"]()
         must("set-code", "SPRING", "access")

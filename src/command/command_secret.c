@@ -11,8 +11,10 @@
 static const char *const secret_options[] = { "--code", "--password" };
 /* These commands take a code or a search text as a positional argument, so all of their values are
  * hidden. */
-static const char *const secret_commands[] = { "scan",        "ticket", "set-code",
-                                               "remove-code", "codes",  "search" };
+static const char *const secret_commands[] = {
+    "scan",  "ticket", "set-code",       "remove-code",
+    "codes", "search", "set-price-list", "preview-prices"
+};
 
 /* Returns true if `command`, with or without its qualifier, is one whose arguments contain
  * secrets. */

@@ -1,5 +1,7 @@
--- The default policy, which a cluster uses until you deploy one. Any customer may take any free seat at no cost. A hold
--- lasts 10 minutes and can be extended to 30. To start your own policy, copy this file and add rules and prices:
+-- The default policy, which a cluster uses until you deploy one. Any customer may take any free seat, which costs
+-- nothing unless the event belongs to a production. A hold lasts 10 minutes and can be extended to 30.
+--
+-- To start your own policy, copy this file and add rules and prices:
 --
 --     local rules = require "usher.rules"
 --     rules = { rules.max_per_customer(6), rules.no_orphans { aisles = true } },

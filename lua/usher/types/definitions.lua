@@ -24,6 +24,8 @@
 --- fields are those of `BestOptions`.
 ---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
 --- every field that it omits.
+---@field productions? PolicySpec The ruleset for the events of productions. It inherits every field that it omits,
+--- except that `price`, `charges` and `types` come from the production's [price list](../guides/price-lists.md).
 ---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
@@ -85,6 +87,8 @@
 ---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
 ---@field same_base? boolean Whether `percent` applies to the same amount as the preceding percentage, so that two
 --- added taxes do not compound.
+---@field skip_free? boolean Whether `price` ignores tickets that cost nothing. A charge per order then applies only if
+--- the order has another ticket.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
 --- The argument of `rule`. It needs `seat`, `check` or both.

@@ -35,17 +35,6 @@ static int free_codes(lua_State *L)
 
 static int free_codes_entry(lua_State *L) { return engine_catch_errors(L, free_codes); }
 
-/* Returns true if any ruleset or plugin has an `expire` hook. */
-static bool has_expire_hook(const struct policy *p)
-{
-    for (size_t i = 0; i < p->active.sets_count; i++) {
-        if (p->active.sets[i].hooks[HOOK_EXPIRE] != LUA_NOREF) {
-            return true;
-        }
-    }
-    return p->plugins.hooks_count[HOOK_EXPIRE] > 0;
-}
-
 /* Records a refund of what was paid for the expired order. */
 static int refund_expired_order(lua_State *L)
 {
@@ -75,13 +64,13 @@ static void refund_payments(struct policy *p)
 }
 
 /* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
-static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint64_t now_ms,
-                          uint64_t index)
+static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index)
 {
     struct policy_response out;
     memset(&out, 0, sizeof(out));
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
     const struct order *o = store_order(s, expiring_id(p));
+    bool has_hook = hooks_apply(p, s, HOOK_EXPIRE, o);
     if (o != NULL) {
         freed_record_order(p, o);
     }
@@ -126,7 +115,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
 {
     struct policy_engine *engine = engine_of(p);
     size_t n = 0;
-    bool has_hook = has_expire_hook(p), more = true;
+    bool more = true;
     for (; n < most && more; n++) {
         const struct order *o = store_next_expiry(s);
         if (o == NULL || o->expires_ms > now_ms) {
@@ -143,7 +132,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
             store_tx_undo(s);
             break; /* Memory ran out, so the next event loop iteration retries. */
         }
-        finish_expiry(p, s, has_hook, now_ms, index);
+        finish_expiry(p, s, now_ms, index);
         more = cb(arg, POLICY_EXPIRE, store_tx_effects(s));
         store_tx_end(s);
     }

@@ -120,22 +120,32 @@ static bool contains_ruleset(const struct ruleset *const *list, size_t n, const 
     return false;
 }
 
-/* Collects the order's distinct rulesets that define `hook`, and returns their number. */
-static size_t collect_rulesets(lua_State *L, enum hook hook, const struct order *o,
-                               const struct ruleset *out[ORDER_HOOKS_MAX])
+/* Collects the order's distinct rulesets that define `hook`, and returns their number. It skips
+ * a ruleset that the policy lacks, which older releases allowed, so that its orders can still end.
+ */
+static size_t collect_rulesets(const struct policy *p, const struct store *s, enum hook hook,
+                               const struct order *o, const struct ruleset *out[ORDER_HOOKS_MAX])
 {
     size_t n = 0;
     for (uint32_t i = 0; i < o->places_count && n < ORDER_HOOKS_MAX; i++) {
         if (i > 0 && o->places[i].event == o->places[i - 1].event) {
             continue;
         }
-        const struct event *ev = store_event_number(vm_store(L), o->places[i].event);
-        const struct ruleset *set = ev != NULL ? ruleset_of(L, ev) : NULL;
+        const struct event *ev = store_event_number(s, o->places[i].event);
+        const struct ruleset *set = ev != NULL ? ruleset_find(&p->active, ev->ruleset) : NULL;
         if (set != NULL && set->hooks[hook] != LUA_NOREF && !contains_ruleset(out, n, set)) {
             out[n++] = set;
         }
     }
     return n;
+}
+
+bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
+                 const struct order *o)
+{
+    const struct ruleset *sets[ORDER_HOOKS_MAX];
+    return o != NULL && hooks_exist(p, hook) &&
+           (p->plugins.hooks_count[hook] > 0 || collect_rulesets(p, s, hook, o, sets) > 0);
 }
 
 /* Runs an order hook of the policy and the plugins with the numbers `first` to `last`. Number 0 is
@@ -146,7 +156,9 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
 {
     /* Collect the rulesets first, because a hook may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
-    size_t n = first == 0 ? collect_rulesets(L, hook, object_order(L, order), sets) : 0;
+    size_t n = first == 0
+                   ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
+                   : 0;
     if (n == 0 && last == 0) {
         return;
     }
@@ -226,6 +238,9 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
 {
     struct policy *p = vm_of(L);
     struct hook_participant one = { hook, removed, 0 };
+    if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
+        return;
+    }
     hooks_free_codes(L, order);
     for (; p->active.hooks && one.turn <= p->plugins.hooks_count[hook]; one.turn++) {
         size_t mark = store_tx_mark(p->store);

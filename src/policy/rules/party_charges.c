@@ -2,6 +2,7 @@
  * policy loads. A function is called for each request, through engine/rule_runner.lua. */
 #include "policy/rules/rules.h"
 
+#include <lauxlib.h>
 #include <string.h>
 
 #include "policy/vm/vm_values.h"
@@ -35,6 +36,8 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         one->included = integer_field(L, "included") != 0;
         one->kept = integer_field(L, "kept") != 0;
         one->same_base = integer_field(L, "same_base") != 0;
+        one->skip_free = integer_field(L, "skip_free") != 0;
+        one->split_off = false;
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -51,8 +54,9 @@ void charges_push(lua_State *L, const struct charges *c)
         } flags[] = { { "per_ticket", one->per_ticket },
                       { "included", one->included },
                       { "kept", one->kept },
-                      { "same_base", one->same_base } };
-        lua_createtable(L, 0, 7);
+                      { "same_base", one->same_base },
+                      { "skip_free", one->skip_free } };
+        lua_createtable(L, 0, 8);
         vm_push_span(L, span_make(one->text, one->text_len));
         lua_setfield(L, -2, "text");
         lua_pushinteger(L, one->price);
@@ -65,6 +69,32 @@ void charges_push(lua_State *L, const struct charges *c)
         }
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
+}
+
+int charges_order_total(lua_State *L)
+{
+    struct charges c = { .count = 0 };
+    int64_t amounts[ORDER_CHARGES_MAX], total = 0;
+    luaL_checktype(L, 1, LUA_TTABLE);
+    luaL_checktype(L, 2, LUA_TTABLE);
+    luaL_argcheck(L, lua_rawlen(L, 2) <= ORDER_SEATS_MAX, 2, "too many tickets");
+    charges_read(L, 1, 0, &c);
+    struct places *tickets = places_new(L, (uint32_t)lua_rawlen(L, 2));
+    for (uint32_t i = 0; i < tickets->count; i++) {
+        lua_rawgeti(L, 2, (lua_Integer)i + 1);
+        int64_t price = lua_tointeger(L, -1);
+        lua_pop(L, 1);
+        luaL_argcheck(L, price >= 0 && price <= INT64_MAX / 1000000, 2, "invalid price");
+        tickets->place[i] = (struct place){ .count = 1, .price = price };
+        total += price;
+    }
+    lua_pushinteger(L, total + charges_amounts(&c, tickets->place, tickets->count, amounts));
+    lua_createtable(L, (int)c.count, 0);
+    for (uint32_t i = 0; i < c.count; i++) {
+        lua_pushinteger(L, amounts[i]);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    return 2;
 }
 
 /* Returns the ruleset of the event of place `i`. */
@@ -88,17 +118,39 @@ bool charges_apply(lua_State *L, const struct places *seats)
     return any;
 }
 
-/* Returns the ruleset that all places share, or NULL if they use several. */
-static const struct ruleset *shared_ruleset(lua_State *L, const struct places *seats)
+/* Returns whether the events of a request, which all use the ruleset `set`, have the same charges.
+ * That is so unless the ruleset has a function `shares_charges` that returns false. */
+static bool events_share_charges(lua_State *L, const struct ask *ask, const struct ruleset *set)
 {
+    int top = lua_gettop(L);
+    bool shared = true;
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->ref);
+    if (lua_getfield(L, -1, "shares_charges") == LUA_TFUNCTION) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+        rules_push_ask(L, ask);
+        rules_call(L, 2, 1);
+        shared = lua_toboolean(L, -1);
+    }
+    lua_settop(L, top);
+    return shared;
+}
+
+/* Returns the ruleset whose charges apply to all places together, or NULL if each event is charged
+ * separately. */
+static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
+{
+    const struct places *seats = ask->seats;
     const struct ruleset *first = ruleset_at(L, seats, 0);
+    bool several_events = false;
     for (uint32_t i = 1; i < seats->count; i++) {
-        if (seats->place[i].event != seats->place[i - 1].event &&
-            ruleset_at(L, seats, i) != first) {
-            return NULL;
+        if (seats->place[i].event != seats->place[i - 1].event) {
+            several_events = true;
+            if (ruleset_at(L, seats, i) != first) {
+                return NULL;
+            }
         }
     }
-    return first;
+    return !several_events || events_share_charges(L, ask, first) ? first : NULL;
 }
 
 /* Calls the ruleset's `charges` function and appends the result to `out`. `event` is 0 if the
@@ -152,14 +204,15 @@ static bool is_first_of_event(const struct places *seats, uint32_t i)
     return k == i;
 }
 
-/* Rejects the request if a charge uses `same_base` below feature level 3. Older nodes ignore that
- * flag, so they would apply the percentage to the preceding charge as well. */
+/* Rejects the request if a charge uses `same_base` or `skip_free` below feature level 3. Older
+ * nodes ignore those flags, so they would compute other amounts. */
 static void check_feature_level(lua_State *L, const struct charges *c)
 {
     for (uint32_t i = 0; i < c->count; i++) {
-        if (c->list[i].same_base && store_feature_level(vm_store(L)) < LEVEL_ORDERS_AND_PLUGINS) {
-            vm_rejectf(L, ERR_CONFLICT,
-                       "a charge cannot use same_base while a node runs an older version");
+        if ((c->list[i].same_base || c->list[i].skip_free) &&
+            store_feature_level(vm_store(L)) < LEVEL_ORDERS_AND_PLUGINS) {
+            vm_rejectf(L, ERR_CONFLICT, "a charge cannot use %s while a node runs an older version",
+                       c->list[i].same_base ? "same_base" : "skip_free");
         }
     }
 }
@@ -171,7 +224,7 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     if (seats->count == 0 || !charges_apply(L, seats)) {
         return;
     }
-    const struct ruleset *only = shared_ruleset(L, seats);
+    const struct ruleset *only = shared_ruleset(L, ask);
     if (only != NULL) {
         add_charges(L, ask, only, 0, out);
     }
@@ -181,6 +234,11 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
         }
     }
     check_feature_level(L, out);
+    if (ask->order != 0 && order_live(object_order(L, ask->order))) {
+        struct charges own;
+        charges_of_order(vm_store(L), object_order(L, ask->order), &own);
+        charges_keep_split_off(out, &own);
+    }
 }
 
 /* Calls charges_find() for use with pcall. Stack indexes 1 and 2 point to the ask and the

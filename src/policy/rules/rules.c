@@ -98,6 +98,8 @@ void rules_open(lua_State *L)
     lua_setfield(L, -2, "begin_rule");
     lua_pushcfunction(L, protected_call);
     lua_setfield(L, -2, "protected_call");
+    lua_pushcfunction(L, charges_order_total);
+    lua_setfield(L, -2, "order_total");
     rule_state->complete = ref_function(L, "complete");
     rule_state->judge = ref_function(L, "judge");
     rule_state->filter = ref_function(L, "filter");

@@ -87,12 +87,16 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 /* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
 void charges_push(lua_State *L, const struct charges *c);
 
+/* The Lua function behind `total` in lua/engine/charges.lua. It takes a list of charges and a list
+ * of ticket prices, and returns the order's total and a list with the amount of each charge. */
+int charges_order_total(lua_State *L);
+
 /* Returns whether any of the places belongs to an event with charges. */
 bool charges_apply(lua_State *L, const struct places *seats);
-/* Finds the charges for an ask whose seats are already priced. If all events share a ruleset, its
- * charges apply to the whole order. Otherwise each event is charged like a separate order, so that
- * a seat at one event cannot earn a discount at another. A `charges` function may raise a
- * rejection. [-0, +0] */
+/* Finds the charges for an ask whose seats are already priced. If all events share a ruleset and
+ * any price list, those charges apply to the whole order. Otherwise each event is charged like a
+ * separate order, so that a seat at one event cannot earn a discount at another. A `charges`
+ * function may raise a rejection. [-0, +0] */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
 /* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
@@ -123,6 +127,10 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
 {
     return (p->active.hooks >> hook & 1) != 0;
 }
+/* Returns whether a plugin, or the ruleset of one of the order's events, has this order hook.
+ * Orders without one skip all Lua code. Returns false if `o` is NULL. Does not raise. */
+bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
+                 const struct order *o);
 /* Makes limited-use codes available again after an order has lost places, if the policy counts
  * their uses (lua/engine/code_uses.lua). The order's hook normally does this. Call this function
  * only before a hook that may fail and be undone while the order's change remains. [-0, +0] */

@@ -74,15 +74,17 @@ static int tx_settings(lua_State *L)
     return 1;
 }
 
-/* Implements tx:rulesets(), which returns the names of the policy's rulesets as a set. */
+/* Implements tx:rulesets(), which returns the names of the policy's own rulesets as a set. */
 static int tx_rulesets(lua_State *L)
 {
     object_check_tx(L);
     const struct loaded_policy *a = &vm_of(L)->active;
     lua_newtable(L);
     for (size_t i = 1; i < a->sets_count; i++) {
-        lua_pushboolean(L, 1);
-        lua_setfield(L, -2, a->sets[i].name);
+        if (!span_is(span_of(a->sets[i].name), PRODUCTIONS_RULESET)) {
+            lua_pushboolean(L, 1);
+            lua_setfield(L, -2, a->sets[i].name);
+        }
     }
     return 1;
 }

@@ -43,6 +43,9 @@ enum hook {
 };
 extern const char *const hook_names[HOOKS];
 
+/* The ruleset that lua/engine/policy.lua adds to every policy, for the events of productions. */
+#define PRODUCTIONS_RULESET "usher.productions"
+
 /* What the engine needs to know about a list of rules. */
 struct rule_flags {
     bool verbs[VERBS]; /* For each verb, whether any rule applies to it. */
@@ -98,6 +101,8 @@ struct loaded_plugins {
 
 /* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy lacks it. */
 const struct ruleset *ruleset_of(lua_State *L, const struct event *ev);
+/* Returns the policy's ruleset with this name, or NULL. "" names the default ruleset. */
+const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name);
 /* Returns whether the policy has a ruleset with this name. "" names the default ruleset. */
 bool ruleset_exists(const struct loaded_policy *a, struct span name);
 

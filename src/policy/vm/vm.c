@@ -42,21 +42,29 @@ const char *vm_out_of_memory_location(lua_State *L)
 const char *const rule_verbs[VERBS] = { "take", "confirm", "reseat", "extend",
                                         "wait", "split",   "give" };
 
-const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
+const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name)
 {
-    const struct loaded_policy *a = &vm_of(L)->active;
-    if (ev->ruleset.len == 0) {
+    if (name.len == 0) {
         return &a->sets[0];
     }
     for (size_t i = 1; i < a->sets_count; i++) {
-        if (span_is(ev->ruleset, a->sets[i].name)) {
+        if (span_is(name, a->sets[i].name)) {
             return &a->sets[i];
         }
     }
-    vm_rejectf(L, ERR_CONFLICT,
-               "event %.*s uses the ruleset '%.*s', which the policy '%s' does not define",
-               (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data, a->name);
     return NULL;
+}
+
+const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
+{
+    const struct loaded_policy *a = &vm_of(L)->active;
+    const struct ruleset *set = ruleset_find(a, ev->ruleset);
+    if (set == NULL) {
+        vm_rejectf(L, ERR_CONFLICT,
+                   "event %.*s uses the ruleset '%.*s', which the policy '%s' does not define",
+                   (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data, a->name);
+    }
+    return set;
 }
 
 const char *const hook_names[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
@@ -65,9 +73,5 @@ const char *const hook_names[HOOKS] = { "take",   "confirm", "reseat", "release"
 
 bool ruleset_exists(const struct loaded_policy *a, struct span name)
 {
-    bool found = name.len == 0;
-    for (size_t i = 1; i < a->sets_count && !found; i++) {
-        found = span_is(name, a->sets[i].name);
-    }
-    return found;
+    return name.len == 0 || ruleset_find(a, name) != NULL;
 }

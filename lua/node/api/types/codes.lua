@@ -19,6 +19,7 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "per_customer?", "integer", "How often one customer can use the code." },
     { "per_event?", "integer", "How many of the code's tickets can be for one event." },
     { "events?", "string[]", "The events for which the code is valid, unless it is valid for all." },
+    { "price_list?", "string", "The price list that this promotion code belongs to." },
     { "from?", "time", "When the code becomes valid." },
     { "to?", "time", "When the code stops being valid." },
     { "currency?", "string", "The currency of `amount`." },

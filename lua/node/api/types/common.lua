@@ -12,6 +12,7 @@ object("Problem", "An error over HTTP, in the format of RFC 9457. It never ident
     { "code", "ErrorCode", "The error code, for programs." },
     { "hint?", "string", "What to do next, for people." },
     { "seat?", "string", "The label of the seat or area that caused the error." },
+    { "field?", "string", "The invalid field of a price list, such as `fees[1].amount`. Lists count from 1." },
     { "rule?", "string", "The name of the rule that rejected the request." },
     { "policy?", "integer", "The version of the policy that rejected the request." },
     { "free_nearby?", "string[]", "Free seats near the requested ones, with `TAKEN`." },

@@ -156,6 +156,10 @@ object("TicketPrice", "The price of one ticket.", {
     CATEGORY,
     { "type", "string|null", "The ticket type, or null for the standard ticket." },
     { "price", "money", "The price without charges." },
+    { "all_in", "money", "What an order of only this ticket costs, with all fees and taxes. Show this price first." },
+    { "per_order", "money", "The part of `all_in` that an order pays only once, however many tickets it has." },
+    { "type_name?", "string", "The ticket type's name in the price list." },
+    { "staff_only?", "true", "Only staff can sell this ticket type." },
 })
 
 object("Charge", "A fee, tax or discount. It has either a `price` or a `percent`.", {
@@ -165,6 +169,7 @@ object("Charge", "A fee, tax or discount. It has either a `price` or a `percent`
     { "percent?", "number", "A percentage of the tickets and the preceding charges." },
     { "included?", "boolean", "True if the charge is already part of the ticket prices." },
     { "same_base?", "boolean", "True if the percentage applies to the same amount as the preceding one." },
+    { "skip_free?", "boolean", "True if the charge ignores tickets that cost nothing." },
     { "refundable", "boolean", "False if the charge is kept when the order is cancelled." },
 })
 

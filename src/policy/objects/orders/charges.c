@@ -11,7 +11,10 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < count; i++) {
-        n += c->event == 0 || places[i].event == c->event ? places[i].count : 0;
+        if ((c->event == 0 || places[i].event == c->event) &&
+            !(c->skip_free && places[i].price == 0)) {
+            n += places[i].count;
+        }
     }
     return n;
 }
@@ -72,7 +75,14 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 
 /* ---- Storage in the field ORDER_CHARGES ------------------------------------------------------ */
 
-enum charge_flag { PER_TICKET = 1, INCLUDED = 2, KEPT = 4, SAME_BASE = 8 };
+enum charge_flag {
+    PER_TICKET = 1,
+    INCLUDED = 2,
+    KEPT = 4,
+    SAME_BASE = 8,
+    SKIP_FREE = 16,
+    SPLIT_OFF = 32
+};
 
 void charges_put(struct buf *out, const struct charges *c)
 {
@@ -83,9 +93,10 @@ void charges_put(struct buf *out, const struct charges *c)
         row.number[CHARGE_PRICE] = one->price;
         row.number[CHARGE_RATE] = one->rate;
         row.number[CHARGE_EVENT] = one->event;
-        row.number[CHARGE_FLAGS] = (one->per_ticket ? PER_TICKET : 0) |
-                                   (one->included ? INCLUDED : 0) | (one->kept ? KEPT : 0) |
-                                   (one->same_base ? SAME_BASE : 0);
+        row.number[CHARGE_FLAGS] =
+            (one->per_ticket ? PER_TICKET : 0) | (one->included ? INCLUDED : 0) |
+            (one->kept ? KEPT : 0) | (one->same_base ? SAME_BASE : 0) |
+            (one->skip_free ? SKIP_FREE : 0) | (one->split_off ? SPLIT_OFF : 0);
         order_row_put(out, ORDER_CHARGES, &row);
     }
 }
@@ -111,19 +122,38 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
         one->included = (flags & INCLUDED) != 0;
         one->kept = (flags & KEPT) != 0;
         one->same_base = (flags & SAME_BASE) != 0;
+        one->skip_free = (flags & SKIP_FREE) != 0;
+        one->split_off = (flags & SPLIT_OFF) != 0;
     }
 }
 
 /* ---- Updating charges when the seats change -------------------------------------------------- */
+
+static bool have_same_text(const struct charge *a, const struct charge *b)
+{
+    return span_eq(span_make(a->text, a->text_len), span_make(b->text, b->text_len));
+}
+
+void charges_keep_split_off(struct charges *found, const struct charges *own)
+{
+    for (uint32_t i = 0; i < found->count; i++) {
+        struct charge *one = &found->list[i];
+        for (uint32_t k = 0; k < own->count && one->rate == 0 && !one->per_ticket; k++) {
+            if (own->list[k].split_off && have_same_text(one, &own->list[k])) {
+                one->split_off = true;
+                one->price = 0;
+            }
+        }
+    }
+}
 
 /* Returns the index of the charge with the same event and text as `like`, or c->count if there is
  * none. */
 static uint32_t find_charge(const struct charges *c, const struct charge *like)
 {
     uint32_t i = 0;
-    while (i < c->count && (c->list[i].event != like->event ||
-                            !span_eq(span_make(c->list[i].text, c->list[i].text_len),
-                                     span_make(like->text, like->text_len)))) {
+    while (i < c->count &&
+           (c->list[i].event != like->event || !have_same_text(&c->list[i], like))) {
         i++;
     }
     return i;

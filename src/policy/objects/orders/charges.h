@@ -17,6 +17,10 @@ struct charge {
     bool included;  /* It is already part of the price, like VAT, and adds nothing. */
     bool kept;      /* It is not refundable. */
     bool same_base; /* Its percentage applies to the same amount as the preceding charge. */
+    bool skip_free; /* It does not count tickets that cost nothing. */
+    /* It is a fixed charge per order that stayed with the order from which this one was split. Its
+     * price is 0, and it only keeps the charge from being added again. */
+    bool split_off;
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
 };
@@ -41,6 +45,9 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
+/* Sets to 0 the fixed charges per order in `found` that the order's charges `own` mark as
+ * `split_off`. */
+void charges_keep_split_off(struct charges *found, const struct charges *own);
 /* Applies the difference between the policy's charges before (`previous`) and after (`after`) a
  * change of seats to the order's charges `own`. Returns whether `own` changed. */
 bool charges_apply_difference(struct charges *own, const struct charges *previous,

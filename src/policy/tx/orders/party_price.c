@@ -222,19 +222,25 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
 }
 
 /* After a split, removes the fixed per-order charges from the new order `part` if they still apply
- * to the original order `id`, so that they are not paid twice. */
+ * to the original order `id`, so that they are not paid twice. From feature level 3, they remain as
+ * markers with the price 0, so that a later move does not add them again. */
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);
     struct charges all, own = { .count = 0 };
+    bool changed = false;
     charges_of_order(vm_store(L), o, &all);
     for (uint32_t i = 0; i < all.count; i++) {
-        const struct charge *c = &all.list[i];
-        if (c->rate != 0 || c->per_ticket || charge_tickets(c, o->places, o->places_count) == 0) {
-            own.list[own.count++] = *c;
+        struct charge c = all.list[i];
+        if (c.rate == 0 && !c.per_ticket && charge_tickets(&c, o->places, o->places_count) > 0) {
+            changed = c.split_off = true;
+            c.price = 0;
+        }
+        if (!c.split_off || store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS) {
+            own.list[own.count++] = c;
         }
     }
-    if (own.count < all.count) {
+    if (changed) {
         charges_save(L, part, &own);
     }
 }

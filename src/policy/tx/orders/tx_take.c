@@ -2,8 +2,8 @@
  *
  * A request first collects its places. If they are all free, the rules of every event involved
  * evaluate it and the price function prices it. Then the effect is applied, which the store may
- * still reject (TAKEN, EXPIRED and so on), and finally the hook runs. The default policy has no
- * rules, prices or hooks, so no Lua code runs for it here.
+ * still reject (TAKEN, EXPIRED and so on), and finally the hook runs. The default policy has rules,
+ * prices and hooks only for the events of productions, so no Lua code runs here for other events.
  *
  * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
  * would be left alone". */
@@ -304,7 +304,7 @@ static void make_order(lua_State *L, struct seat_request *t)
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
     bool booked = t->f.until_ms == 0;
-    if (hooks_exist(vm_of(L), hook)) {
+    if (hooks_apply(vm_of(L), vm_store(L), hook, store_order(vm_store(L), t->f.id))) {
         if (booked) {
             money_begin_booking(L, t->f.id, &t->payment);
         }

@@ -1,0 +1,95 @@
+--- Lists what the tickets of an event cost, by asking its policy for the price of an order of one ticket.
+local charges = require "engine.charges"
+local policy = require "engine.policy"
+local price_lists = require "engine.price_lists"
+
+local M = {}
+
+--- Returns what an order of one ticket costs, the ticket's own price and the order's charges. Returns nil if the policy
+--- does not sell such a ticket.
+local function quote(tx, place, kind)
+    local granted, total, price, list = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
+        seats = { { [place.seat and "seat" or "area"] = place, type = kind } } }
+    if granted then return total, price, list end
+end
+
+--- Returns the ticket types of an event as a list of `{ type =, name =, staff_only = }`.
+local function types_of(tx, event, settings)
+    local list = not settings.types and price_lists.of_event(tx, event)
+    if list then return list.types end
+    local out = {}
+    for i, kind in ipairs(settings.types or policy.ticket_types[settings.price] or {}) do out[i] = { type = kind } end
+    return out
+end
+
+--- Describes one ticket in the form of the response type TicketPrice.
+---@param tx Tx
+---@param category string
+---@param kind { type?: string, name?: string, staff_only?: true } The ticket type, which is empty for the standard one.
+---@param price integer The ticket's price without charges.
+---@param list table[] The charges on an order of only this ticket, as charges.read returns them.
+---@return table
+function M.describe(tx, category, kind, price, list)
+    local for_each_ticket = {}
+    for _, one in ipairs(list) do
+        if one.per_ticket or one.rate ~= 0 then for_each_ticket[#for_each_ticket + 1] = one end
+    end
+    local total = charges.total(list, { price })
+    return { category = category, type = kind.type or tx:raw "null", type_name = kind.name,
+        staff_only = kind.staff_only, price = price, all_in = total,
+        per_order = total - charges.total(for_each_ticket, { price }) }
+end
+
+--- Returns an event's price for each category, without a ticket type and with each type.
+---@param tx Tx
+---@param event Event
+---@param for_staff? boolean Whether to include the types that only staff can sell.
+---@return table[] prices A list of the response type TicketPrice.
+function M.tickets(tx, event, for_staff)
+    local out, settings = json.list {}, tx:settings(event)
+    if not settings.price then return out end
+    local types = types_of(tx, event, settings)
+    types = table.move(types, 1, #types, 2, { {} })
+    for _, place in ipairs(event:samples()) do
+        for _, kind in ipairs(types) do
+            if for_staff or not kind.staff_only then
+                local total, price, list = quote(tx, place, kind.type)
+                if total then out[#out + 1] = M.describe(tx, place.category, kind, price, list) end
+            end
+        end
+    end
+    return out
+end
+
+--- Returns an event's charges. If the policy computes them in a function, they are those of the first standard ticket
+--- that it sells.
+---@param tx Tx
+---@param event Event
+---@return Charge[]
+function M.charges(tx, event)
+    local out, list = json.list {}, tx:settings(event).charges
+    if type(list) == "function" then
+        for _, place in ipairs(event:samples()) do
+            list = select(3, quote(tx, place))
+            if list then break end
+        end
+    end
+    for i, one in ipairs(type(list) == "table" and list or {}) do out[i] = charges.describe(one) end
+    return out
+end
+
+--- Returns the lowest and the highest price of a standard ticket, including all charges, or nil if there are no prices.
+---@param tx Tx
+---@param event Event
+---@return integer|nil lowest
+---@return integer|nil highest
+function M.range(tx, event)
+    local lowest, highest
+    for _, place in ipairs(tx:settings(event).price and event:samples() or {}) do
+        local total = quote(tx, place)
+        if total then lowest, highest = math.min(lowest or total, total), math.max(highest or total, total) end
+    end
+    return lowest, highest
+end
+
+return M

@@ -1,0 +1,193 @@
+--- Stores price lists, and prices the events of productions from them (docs/guides/price-lists.md).
+---
+--- A list is stored under the key \1price-list:ID, which `get`, `set` and `keys` cannot reach. The events of
+--- productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never run this
+--- code.
+local policy = require "engine.policy"
+local deny = policy.deny
+
+local M = {}
+
+M.PREFIX = "\1price-list:"
+M.RULESET = policy.PRODUCTIONS_RULESET
+local RULE_NAME = "price_list"
+
+--- Returns a stored price list, or nil.
+---@param tx Tx
+---@param id string
+---@return StoredPriceList|nil
+function M.get(tx, id) return #id <= 128 and tx:get(M.PREFIX .. id) or nil end
+
+--- Returns the ID of the price list of an event's production, or nil if the event has no production.
+---@param tx Tx
+---@param event Event
+---@return string|nil
+function M.id_of_event(tx, event)
+    local production = event.ruleset == M.RULESET and require("engine.productions").of_event(tx, event)
+    return production and production.price_list or nil
+end
+
+--- Returns the price list of an event's production, or nil.
+---@param tx Tx
+---@param event Event
+---@return StoredPriceList|nil
+function M.of_event(tx, event)
+    local id = M.id_of_event(tx, event)
+    return id and M.get(tx, id)
+end
+
+-- ---- What a list charges ----------------------------------------------------------
+
+--- Returns a list's entry for a ticket type, or nil.
+---@param list StoredPriceList
+---@param kind string
+---@return table|nil
+function M.find_type(list, kind)
+    for _, one in ipairs(list.types) do
+        if one.type == kind then return one end
+    end
+end
+
+--- Returns the price of one ticket, or nil if the list has no such ticket.
+---@param list StoredPriceList
+---@param category string
+---@param kind? string The ticket type, or nil for the standard ticket.
+---@return integer|nil
+function M.ticket_price(list, category, kind)
+    local entry = kind == nil and list or M.find_type(list, kind)
+    return entry and (entry.prices[category] or entry.prices.default)
+end
+
+--- Returns a list's fees and taxes as charges. Percentage fees come first, so that they apply only to the tickets, and
+--- taxes come last, so that they cover the fees. Percentages of the same kind never compound.
+---@param list StoredPriceList
+---@return Charge[]
+function M.charges_of(list)
+    local percent_fees, fixed_fees, included_taxes, added_taxes = {}, {}, {}, {}
+    for _, fee in ipairs(list.fees) do
+        table.insert(fee.percent and percent_fees or fixed_fees, { text = fee.text, price = fee.amount, per = fee.per,
+            percent = fee.percent, refundable = fee.refundable, skip_free = fee.amount ~= nil or nil,
+            same_base = fee.percent and #percent_fees > 0 or nil })
+    end
+    for _, tax in ipairs(list.taxes) do
+        table.insert(tax.included and included_taxes or added_taxes, { text = tax.text, percent = tax.percent,
+            included = tax.included, same_base = not tax.included and #added_taxes > 0 or nil })
+    end
+    local out = {}
+    for _, part in ipairs { percent_fees, fixed_fees, included_taxes, added_taxes } do
+        table.move(part, 1, #part, #out + 1, out)
+    end
+    return out
+end
+
+-- ---- The price and charges functions of the ruleset ------------------------------------
+
+-- The lists that were read for the most recent ask, by event ID. The state cannot change while an ask is evaluated.
+local cache = { ask = nil, lists = {} }
+
+--- Returns an event's price list. Rejects the request if there is none, so that the event is never sold for nothing.
+local function list_for_sale(tx, ask, event)
+    if cache.ask ~= ask then cache = { ask = ask, lists = {} } end
+    local list = cache.lists[event.id] or M.of_event(tx, event)
+    if not list then
+        deny { rule = RULE_NAME, message = ("event %s has no prices yet"):format(event.id),
+            hint = "give its production a price list" }
+    elseif list.currency ~= event.currency then
+        deny { rule = RULE_NAME,
+            message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
+    end
+    cache.lists[event.id] = list
+    return list
+end
+
+--- Returns whether a user may see and sell the ticket types that are for staff only.
+---@param user User
+---@return boolean
+function M.is_staff(user) return not user.guest and user.access ~= "public" end
+
+local function count_of_type(places, kind)
+    local count = 0
+    for _, place in ipairs(places) do count = count + (place.type == kind and place.count or 0) end
+    return count
+end
+
+--- Returns whether the request may have its tickets of a staff-only type. A customer keeps the ones that staff have
+--- issued. Offers of the waiting list never get one, because they run during the requests of other users.
+local function may_use_staff_type(ask, kind)
+    if not ask.waiting and M.is_staff(ask.user) then return true end
+    return ask.order ~= nil and count_of_type(ask.all, kind) <= count_of_type(ask.order.seats, kind)
+end
+
+--- Returns the price of one place. A guest gets the same rejection for a staff-only type as for an unknown one.
+---@param tx Tx
+---@param ask Ask
+---@param place Place
+---@return integer
+function M.price(tx, ask, place)
+    local list, kind = list_for_sale(tx, ask, place.event), place.type
+    local price = M.ticket_price(list, place.category, kind)
+    if kind and (not price or M.find_type(list, kind).staff_only and not may_use_staff_type(ask, kind)) then
+        deny { code = "BADARG", rule = RULE_NAME, seat = place,
+            message = ("there is no ticket type '%s' for SEAT"):format(kind) }
+    elseif not price then
+        deny { rule = RULE_NAME, seat = place, message = "SEAT has no price: its category is not in the price list" }
+    end
+    return price
+end
+
+--- Returns the fees and taxes of an event.
+---@param tx Tx
+---@param ask Ask
+---@param event Event
+---@return Charge[]
+function M.charges(tx, ask, event) return M.charges_of(list_for_sale(tx, ask, event)) end
+
+--- Returns whether all events of a request have the same price list. Otherwise each is charged like a separate order.
+---@param tx Tx
+---@param ask Ask
+---@return boolean
+function M.shares_charges(tx, ask)
+    local events = ask.events or {}
+    for i = 2, #events do
+        if M.id_of_event(tx, events[i]) ~= M.id_of_event(tx, events[1]) then return false end
+    end
+    return true
+end
+
+-- ---- Comparing a list with a chart ----------------------------------------------------
+
+--- Returns the sorted categories of a chart that have no standard price in the list.
+---@param tx Tx
+---@param list StoredPriceList
+---@param chart_id string
+---@return string[]
+function M.unpriced_categories(tx, list, chart_id)
+    local out = {}
+    for _, category in ipairs(tx:chart(chart_id).categories) do
+        if not M.ticket_price(list, category) then out[#out + 1] = category end
+    end
+    table.sort(out)
+    return out
+end
+
+--- Returns why a production with this price list, chart and currency could not sell all of its seats, or nil. A policy
+--- that has its own price function for productions needs no list.
+---@param tx Tx
+---@param id string The price list's ID.
+---@param chart_id string
+---@param currency? string
+---@return string|nil message
+function M.problem(tx, id, chart_id, currency)
+    if tx:settings().rulesets[M.RULESET].price ~= M.price then return nil end
+    local list = M.get(tx, id)
+    if not list then return ("there is no price list '%s'"):format(id) end
+    if currency and list.currency ~= currency then
+        return ("the price list '%s' is in %s instead of %s"):format(id, list.currency, currency)
+    end
+    local unpriced = M.unpriced_categories(tx, list, chart_id)
+    if #unpriced > 0 then
+        return ("the price list '%s' has no price for these categories: %s"):format(id, table.concat(unpriced, ", "))
+    end
+end
+
+return M
