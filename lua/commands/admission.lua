@@ -332,6 +332,7 @@ local UNDO = { "undo", "bool", help = "undo the check-in, so that the tickets ar
 return {
     command {
         name = "scan", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "door",
         since = "0.3.0", response = "Admission",
         summary = "Check in the ticket that a code identifies",
         example = "scan HF9F9-ZR5BX-Z3PSX-4VPZA --event 1 --door north",
@@ -354,6 +355,7 @@ return {
     },
     command {
         name = "admit", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "door",
         since = "0.2.0", response = "Admission",
         summary = "Check in the tickets of a booked order",
         example = "admit 7H2K A1 A2 --door north",
@@ -380,6 +382,7 @@ return {
     },
     command {
         name = "admissions", group = "orders", kind = "transaction", access = "operator", read = "local",
+        staff_role = "door",
         since = "0.2.0", response = "Admissions",
         summary = "List the check-ins of an event",
         example = "admissions 1",

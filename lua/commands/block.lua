@@ -13,6 +13,7 @@ local ARGS = {
 return {
     command {
         name = "block", group = "events", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.1.0", response = "Blocked",
         summary = "Withhold free seats from sale",
         example = "block 1 A1 A2 --reason broken",
@@ -29,6 +30,7 @@ return {
     },
     command {
         name = "unblock", group = "events", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.1.0", response = "Blocked",
         summary = "Put blocked seats back on sale",
         example = "unblock 1 A1 A2",

@@ -7,6 +7,7 @@
 --- (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
+local staff = require "engine.staff"
 local pcall = pcall -- A local is faster to look up than a global.
 
 -- Returns a table that maps "EVENT:SEAT" to the place's ticket type, or to "" if it has none.
@@ -135,9 +136,7 @@ end
 --- Implements `book`, which books seats without a hold.
 local function book(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
-    if (req.set_price or req.booked_at) and tx.user.access ~= "operator" and tx.user.access ~= "admin" then
-        deny { code = "NOPERM", message = "only an operator can use --set-price and --booked-at" }
-    end
+    if req.set_price or req.booked_at then staff.require_role(tx, "manager", "--set-price or --booked-at") end
     local ok, order = pcall(tx.take, tx, with_payment(req, { customer = req.customer, seats = req.seats,
         metadata = req.metadata, price = req.set_price, booked_at = req.booked_at }))
     if ok then return order end

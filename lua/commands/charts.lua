@@ -136,6 +136,7 @@ return {
     },
     command {
         name = "chart", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.2.0", response = "Plan|string",
         summary = "Export a seating chart",
         example = "chart hall --form csv",
@@ -175,6 +176,7 @@ return {
     },
     command {
         name = "charts", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.1.0", response = "Charts",
         summary = "List the seating charts",
         example = "charts",
@@ -205,6 +207,7 @@ return {
     },
     command {
         name = "arrangement", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.3.0", response = "Arrangement",
         summary = "Show how a chart's sections are arranged",
         example = "arrangement hall",

@@ -1,4 +1,5 @@
 --- The commands that manage vouchers, passes, gift cards and access codes: set-code, remove-code and codes.
+local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 
 -- Returns the module engine.code_data. It is loaded on use, because a copy of this file must load on older nodes that
@@ -7,19 +8,31 @@ local function code_data() return require "engine.code_data" end
 
 local LIST_MAX = 200
 
+--- Returns a code as the audit trail shows it. Codes are secrets, so only the last quarter is kept.
+local function masked(code)
+    return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
+end
+
 --- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
 local function set_code(tx, req)
     local percent = req.percent and (tonumber(req.percent) or req.percent)
     local events = {}
     for i, event in ipairs(req.event or {}) do events[i] = event.id end
-    return code_data().set(tx, req.code, { kind = req.kind, amount = req.amount, percent = percent, per = req.per,
-        uses = req.uses, unlimited = req.unlimited or nil, per_customer = req.per_customer, per_event = req.per_event,
-        events = events[1] and events, from = req.from, to = req.to, currency = req.currency, text = req.text })
+    local code = code_data().normalize(req.code)
+    local existed = tx:get(code_data().PREFIX .. code) ~= nil
+    local stored = code_data().set(tx, req.code, { kind = req.kind, amount = req.amount, percent = percent,
+        per = req.per, uses = req.uses, unlimited = req.unlimited or nil, per_customer = req.per_customer,
+        per_event = req.per_event, events = events[1] and events, from = req.from, to = req.to, currency = req.currency,
+        text = req.text })
+    audit.record(tx, "code", existed and "changed" or "created", masked(code), { kind = req.kind, amount = req.amount,
+        currency = req.currency, percent = percent, uses = req.uses })
+    return stored
 end
 
 --- Implements `remove-code`, which deletes a stored code.
 local function remove_code(tx, req)
     if not code_data().remove(tx, req.code) then deny { code = "NOTFOUND", message = "there is no such code" } end
+    audit.record(tx, "code", "removed", masked(code_data().normalize(req.code)))
     return { code = code_data().normalize(req.code), removed = true }
 end
 

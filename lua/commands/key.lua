@@ -1,5 +1,8 @@
 --- The command `key`, which manages API keys for HTTP clients. Only the hash of a key is stored. It is kept in the
 --- policy's key-value store under a prefix that `set` cannot write, and net/http/guard/http_login.c reads it.
+local audit = require "engine.audit"
+local staff = require "engine.staff"
+
 local PREFIX = "\1key:"
 local LEVELS = { "public", "client", "operator", "admin" }
 
@@ -25,19 +28,54 @@ local function need_name(req)
     if not req.name then deny { code = "BADARG", message = "the key needs a name", hint = "key create shop" } end
 end
 
+--- Returns the public form of a key's record. A key with a staff role is stored with public access, so that it grants
+--- nothing by its level, and is shown with the level that `whoami` reports.
+local function shown(record)
+    if record.staff_role then record.access = record.staff_role == "door" and "client" or "operator" end
+    return record
+end
+
+--- Returns the record of the key that a `key create` request describes.
+local function requested(req)
+    return { name = req.name, access = req.staff_role and "public" or req.access or "client",
+        staff_role = req.staff_role }
+end
+
+--- Returns true if the user may see, create and revoke a key. A manager is limited to keys with a staff role.
+local function may_manage(tx, record)
+    return not tx.user.staff_role or record.staff_role ~= nil and staff.has_role(tx.user, record.staff_role)
+end
+
+--- Rejects the request unless the user may manage the key.
+local function check_manageable(tx, record)
+    if may_manage(tx, record) then return end
+    deny { code = "NOPERM", message = "a manager can only create and revoke keys that have a staff role" }
+end
+
 local actions = {}
 
 --- Implements `key create`. It stores only the hash, so the response is the only place where the key appears.
 function actions.create(tx, req)
     need_name(req)
+    if req.staff_role and req.access then
+        deny { code = "BADARG", message = "--access and --staff-role cannot be combined" }
+    elseif req.staff_role and tx.feature_level < 3 then
+        deny { code = "CONFLICT", message = "staff roles cannot be used while a node runs an older version",
+            hint = "upgrade all nodes" }
+    end
+    local record = requested(req)
+    check_manageable(tx, record)
     if find(tx, req.name) then
         deny { code = "CONFLICT", message = ("the key '%s' already exists"):format(req.name),
             hint = ("key revoke %s"):format(req.name) }
     end
     local secret, sha = tx:new_secret()
-    local access = req.access or "client"
-    tx:set(PREFIX .. sha, { name = req.name, access = access, created = tx.now })
-    return { name = req.name, access = access, key = secret }
+    record.created = tx.now
+    tx:set(PREFIX .. sha, record)
+    audit.record(tx, "key", "created", req.name,
+        req.staff_role and { staff_role = req.staff_role } or { access = record.access })
+    record.created, record.key = nil, secret
+    return shown(record)
 end
 
 --- Implements `key revoke`, which deletes an API key by name.
@@ -45,14 +83,16 @@ function actions.revoke(tx, req)
     need_name(req)
     local stored_key = find(tx, req.name)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
+    check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
+    audit.record(tx, "key", "revoked", req.name)
     return { name = req.name, revoked = true }
 end
 
---- Implements `key list`, which returns the records of all API keys sorted by name.
+--- Implements `key list`, which returns the API keys that the user may manage, sorted by name.
 function actions.list(tx)
     local list = json.list {}
-    each(tx, function(_, value) list[#list + 1] = value end)
+    each(tx, function(_, record) if may_manage(tx, record) then list[#list + 1] = shown(record) end end)
     table.sort(list, function(a, b) return a.name < b.name end)
     return list
 end
@@ -60,27 +100,33 @@ end
 return {
     command {
         name = "key", group = "cluster", kind = "transaction", access = "admin",
+        staff_role = "manager",
         since = "0.2.0", response = "Key|Key[]|KeyRevoked",
         summary = "Create, list and revoke API keys",
         example = "key create shop",
         description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
-            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node.]],
+            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node.
+
+            A manager can list, create and revoke only keys that have a staff role.]],
         args = {
             { "action", "one_of", choices = { "create", "list", "revoke" }, default = "list", help = "what to do" },
             { "name", "customer", optional = true, help = "the key's name, which you choose" },
         },
         options = {
             { "access", "one_of", choices = LEVELS, help = "the access level of a new key; defaults to client" },
+            { "staff-role", "one_of", choices = { "door", "cashier", "manager" },
+                help = "the staff role of a new key, instead of an access level" },
         },
         errors = {
-            BADARG = "`create` or `revoke` is used without a name.",
+            BADARG = "`create` or `revoke` is used without a name, or both `--access` and `--staff-role`.",
+            NOPERM = "A manager creates or revokes a key without a staff role.",
             NOTFOUND = "There is no key with this name to revoke.",
-            CONFLICT = "A key with this name already exists.",
+            CONFLICT = "A key with this name already exists, or a staff role is used below feature level 3.",
         },
         run = function(tx, req) return actions[req.action](tx, req) end,
         again = function(tx, req) -- A repeated request does not get the secret again.
             if req.action == "list" then return actions.list(tx) end
-            if req.action == "create" then return { name = req.name, access = req.access or "client" } end
+            if req.action == "create" then return shown(requested(req)) end
             return { name = req.name, revoked = true }
         end,
     },

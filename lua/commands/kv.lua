@@ -77,6 +77,7 @@ end
 return {
     command {
         name = "get", group = "values", kind = "transaction", access = "operator", read = "linearizable",
+        staff_role = "none",
         since = "0.1.0", response = "Value",
         summary = "Read a value from the policy's key-value store",
         example = "get presale",
@@ -90,6 +91,7 @@ return {
     },
     command {
         name = "set", group = "values", kind = "transaction", access = "operator",
+        staff_role = "none",
         since = "0.1.0", response = "Value",
         summary = "Store or delete a value in the policy's key-value store",
         example = [[set presale '{"codes":["FAN"]}']],
@@ -105,6 +107,7 @@ return {
     },
     command {
         name = "keys", group = "values", kind = "transaction", access = "operator", read = "local",
+        staff_role = "none",
         since = "0.1.0", response = "(string|More)[]",
         summary = "List the keys in the policy's key-value store",
         example = "keys pre",

@@ -13,6 +13,7 @@ end
 
 return command {
     name = "lookup-orders", group = "orders", kind = "transaction", access = "operator", read = "local",
+    staff_role = "door",
     since = "0.3.0", response = "Order[]",
     summary = "Show several orders",
     example = "lookup-orders 7H2K",

@@ -123,6 +123,7 @@ local AFTER = { "after", "string", meta = "ORDER", help = "continue the list aft
 return {
     command {
         name = "order", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        staff_role = "door",
         since = "0.1.0", response = "Order",
         summary = "Show an order",
         example = "order 7H2K",
@@ -137,6 +138,7 @@ return {
     },
     command {
         name = "orders", group = "orders", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.1.0", response = "Orders",
         summary = "List orders, oldest first",
         example = "orders --customer ann --status live",

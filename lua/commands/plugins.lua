@@ -1,7 +1,9 @@
 --- The transactions behind `plugin VERB` (lua/commands/node/plugin.lua). Only installing runs a plugin's code, so a
 --- plugin that no longer loads can still be disabled, rolled back or removed.
+local audit = require "engine.audit"
 local plugin = require "engine.plugin"
 local settings = require "engine.plugin_settings"
+local staff = require "engine.staff"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
 local RECORD, REVISION, FILES, DATA = "\1plugin/", "\1plugin-revision/", "\1plugin-files/", "\1plugin-data/"
@@ -66,6 +68,11 @@ end
 
 -- ---- Permissions ----------------------------------------------------------------------
 
+--- Describes who may use a plugin's command or route.
+local function access_text(entry)
+    return (entry.access or "client") .. (entry.staff_role and ", staff role: " .. entry.staff_role or "")
+end
+
 --- Returns what a plugin asks for, as one short sentence for each item.
 local function permissions_of(manifest)
     local out = json.list {}
@@ -80,10 +87,10 @@ local function permissions_of(manifest)
         add("reject requests to %s with the rule '%s'", table.concat(one.on, ", "), one.name)
     end
     for _, one in ipairs(manifest.commands) do
-        add("define the %s command %s (access: %s)", one.kind, one.name, one.access or "client")
+        add("define the %s command %s (access: %s)", one.kind, one.name, access_text(one))
     end
     for _, one in ipairs(manifest.routes) do
-        add("serve %s /x/%s%s (access: %s)", one.method, manifest.name, one.path, one.access)
+        add("serve %s /x/%s%s (access: %s)", one.method, manifest.name, one.path, access_text(one))
     end
     for _, name in ipairs(manifest.timers) do add("run the timer %s", name) end
     if manifest.questions > 0 then add "ask buyers questions" end
@@ -169,12 +176,20 @@ local function activate(tx, req, old, revision, values)
     return record
 end
 
+--- Returns the names of the settings that a request changes. Their values stay out of the audit trail.
+local function setting_names(req)
+    local names = table.move(req.unset or {}, 1, #(req.unset or {}), 1, {})
+    for _, assignment in ipairs(req.set or {}) do names[#names + 1] = assignment:match "^[^=]*" end
+    return table.concat(names, ", ")
+end
+
 --- Applies the request's setting changes to a plugin's record, and saves it if anything has changed.
 local function change_settings(tx, req, record)
     local before = json.encode(record.values)
     record.values, record.settings = apply_settings(req, record.manifest, record.values)
     if json.encode(record.values) == before then return change_response(record, { already = true }) end
     save(tx, record.name, record)
+    audit.record(tx, "plugin", "changed", record.name, { settings = setting_names(req) })
     return change_response(record)
 end
 
@@ -224,6 +239,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     local record = activate(tx, req, old, revision, old and old.values or {})
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
+    audit.record(tx, "plugin", "installed", name, { revision = revision.revision, version = manifest.version })
     if #stored >= REVISIONS_STORED then -- A rollback needs the revision that was just replaced.
         drop_revision(tx, name, stored[stored[1].revision == revision.previous and 2 or 1].revision)
     end
@@ -270,6 +286,7 @@ local function switch(tx, record, enabled)
     if record.enabled == enabled then return change_response(record, { already = true }) end
     record.enabled = enabled
     save(tx, record.name, record)
+    audit.record(tx, "plugin", enabled and "enabled" or "disabled", record.name)
     return change_response(record)
 end
 
@@ -298,6 +315,7 @@ function changes.rollback(tx, req, record)
             values[field.name] = value
         end
     end
+    audit.record(tx, "plugin", "restored", name, { revision = { from = record.revision, to = to } })
     return change_response(activate(tx, req, record, revision, values),
         { before = record.revision, adds = added_permissions(revision.manifest, record) })
 end
@@ -323,6 +341,7 @@ local function remove(tx, req)
         check_expected(req, name, record_of(tx, name))
         for _, one in ipairs(revisions_of(tx, name)) do drop_revision(tx, name, one.revision) end
         save(tx, name, nil)
+        audit.record(tx, "plugin", "removed", name)
     end
     local purged = req.purge and purge(tx, name) or nil
     return { name = name, removed = true, purged = purged, data_left = has_data(tx, name) }
@@ -405,14 +424,12 @@ local function read(tx, req)
     return out
 end
 
-local ACCESS_LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
-
 --- Returns the menu entries of the enabled plugins that the user may open.
 local function menu(tx)
     local list = json.list {}
     for _, record in ipairs(installed(tx)) do
         for _, entry in ipairs(record.enabled and (record.manifest.page or {}).menu or {}) do
-            if ACCESS_LEVELS[entry.access] <= ACCESS_LEVELS[tx.user.access] then
+            if staff.may_use(tx.user, entry) then
                 list[#list + 1] = { plugin = record.name, label = entry.label,
                     path = ("/x/%s%s"):format(record.name, entry.path) }
             end
@@ -500,6 +517,7 @@ return {
     },
     command {
         name = "plugin-menu", group = "policy", kind = "transaction", access = "client", read = "local",
+        staff_role = "door",
         since = "0.3.0", response = "PluginMenuEntry[]",
         summary = "List the links that plugins add to the box office",
         example = "plugin-menu",

@@ -1,5 +1,7 @@
 --- The transactions behind `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A bundle
 --- cannot replace these commands, so a bad policy can always be rolled back.
+local audit = require "engine.audit"
+
 local VERSIONS_STORED = 16
 
 --- Returns a table from file names to text. `source` is such a table as JSON, or the text of a single policy.lua.
@@ -64,6 +66,8 @@ local function put(tx, req, files, extra)
     end
     extra = extra or {}
     local version = tx:policy_put(files, req.author, extra.restored)
+    audit.record(tx, "policy", extra.restored and "restored" or "deployed", tx:policy_record(version).name or "",
+        { version = { from = before, to = version }, restored = extra.restored })
     extra.before = before
     return version_response(tx, version, extra)
 end
@@ -161,7 +165,14 @@ end
 
 -- Patterns for the keys of a command definition that releases before 0.3.0 reject. They are removed from the copies
 -- that default_files returns. Guests can still call a copied command that has no `guest` key.
-local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{}," }
+local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
+    '%s+staff_role = "%a+",' }
+
+-- Modules that releases before 0.3.0 lack, and whose functions have nothing to do on such a node. A copy falls back to
+-- functions that do nothing.
+local OPTIONAL_MODULES = { audit = true, staff = true }
+local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
+    .. "    or setmetatable({}, { __index = function() return function() end end }) -- Older nodes lack the module."
 
 -- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a
 -- node that has not been upgraded yet, so it requires our modules by the names that every release knows. A file
@@ -175,6 +186,7 @@ local function default_files(tx)
     end
     for name, text in pairs(sources) do
         text = text:gsub('require "engine%.([%w_]+)"', function(module)
+            if OPTIONAL_MODULES[module] then return OPTIONAL_REQUIRE:format(module, module) end
             local old = former["engine/" .. module]
             return old and ('require "%s"'):format(old:gsub("/", "."))
         end)

@@ -78,6 +78,7 @@ local EVENT = { "event", "event", help = "the event's ID" }
 return {
     command {
         name = "reserve", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "Order",
         summary = "Reserve seats until a date, unpaid",
         example = "reserve 1 ann A1 A2 --until 2027-05-01 --name Ann",

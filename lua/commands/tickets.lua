@@ -59,6 +59,7 @@ return {
     },
     command {
         name = "ticket", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
+        staff_role = "door",
         since = "0.3.0", response = "FoundTicket",
         summary = "Find the order and the seat of a ticket code",
         example = "ticket HF9F9-ZR5BX-Z3PSX-4VPZA",

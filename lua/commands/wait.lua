@@ -166,6 +166,7 @@ return {
     },
     command {
         name = "waits", group = "orders", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.1.0", response = "Waits",
         summary = "List the waiting list of an event",
         example = "waits 1",

@@ -56,7 +56,7 @@ local LAYOUTS = {
     ["set-code"] = { layout(CODE_NAMES .. " index") },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
         .. " current_rules first_held_at index judged policy") },
-    key = { layout("name access created", "created"), layout("name access index key", "access") },
+    key = { layout("name access created staff_role", "created"), layout("name access index key staff_role", "access") },
     policies = { layout "version name active author bytes files restored sha256 time index" },
     plugins = { layout "name version enabled revision author time summary sha256" },
     plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },
@@ -74,9 +74,10 @@ local LAYOUTS = {
         layout("id queue name state due_at failed_at failures attempts error key data index"),
         layout "action changed next already index" },
     enqueue = { layout("id queue already index", "queue") },
-    whoami = { layout "name access roles" },
+    whoami = { layout "name access roles staff_role" },
+    audit = { layout "number time user kind action subject details" },
     commands = { layout("name access aliases args example group kind read summary usage description response errors"
-        .. " since console_only guest") },
+        .. " since console_only guest staff_role") },
     ["get-showtimes"] = { layout "id free movie reserved theater time" },
     ["get-state"] = { layout("free reservedSeats showtime index", "showtime") },
     ["get-raw-logs"] = { LOG },

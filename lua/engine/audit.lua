@@ -50,6 +50,11 @@ end
 --- Returns the part of a key that orders the entries, newest first.
 local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX - time, NUMBER_MAX - number) end
 
+--- Returns true if `text` has the form of a cursor that M.page returns.
+---@param text string
+---@return boolean
+function M.is_cursor(text) return #text == #position_of(0, 0) and not text:find "%D" end
+
 --- Records a change by the current user. Below feature level 3, it does nothing.
 ---@param tx Tx
 ---@param kind string One of KINDS.

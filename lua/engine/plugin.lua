@@ -248,7 +248,7 @@ function M.manifest(definition)
     for _, kind in ipairs { "commands", "node_commands" } do
         for _, one in ipairs(d[kind]) do
             commands[#commands + 1] = { name = one.name, kind = kind == "commands" and "transaction" or "node",
-                access = one.guest and "guest" or one.access }
+                access = one.guest and "guest" or one.access, staff_role = one.staff_role }
         end
     end
     return {
@@ -257,7 +257,7 @@ function M.manifest(definition)
         hooks = sorted_keys(d.hooks), jobs = sorted_keys(d.jobs), timers = sorted_keys(d.timers),
         rules = map(d.rules, function(one) return { name = one.name, on = sorted_keys(one.on) } end),
         routes = map(d.routes, function(one)
-            return { method = one.method, path = one.path, access = one.access }
+            return { method = one.method, path = one.path, access = one.access, staff_role = one.staff_role }
         end),
         questions = #d.questions,
         price = d.price and true,

@@ -60,7 +60,7 @@ local function read_menu(menu, compiled_routes)
         end
         local route = compiled_routes[routes.match(compiled_routes, "GET", path)]
         if not route then fail("page.menu[%d]: the plugin has no route for GET %s", i, path) end
-        out[i] = { label = label, path = path, access = route.access }
+        out[i] = { label = label, path = path, access = route.access, staff_role = route.staff_role }
     end
     return out
 end

@@ -1,4 +1,6 @@
 --- Validates the `routes` and `timers` of a plugin, and matches requests against its routes.
+local staff = require "engine.staff"
+
 local M = {}
 
 ---@class CompiledRoute
@@ -7,6 +9,8 @@ local M = {}
 ---@field pattern? string A Lua pattern with one capture for each parameter. Absent if the path has none.
 ---@field names string[] The names of the parameters.
 ---@field access "public"|"guest"|"client"|"operator"|"admin"
+---@field staff_role? string The staff role that the route declares.
+---@field lowest_role string The lowest staff role that may use the route, or "none".
 ---@field timeout_ms integer
 ---@field max_body integer In bytes.
 ---@field rate integer Requests per minute from one address, or 0 for no limit.
@@ -14,7 +18,8 @@ local M = {}
 
 local METHODS = { "GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" }
 local ANONYMOUS = { public = true, guest = true, client = false, operator = false, admin = false }
-local ROUTE_FIELDS = { true, true, access = true, run = true, timeout = true, max_body = true, rate = true }
+local ROUTE_FIELDS = { true, true, access = true, staff_role = true, run = true, timeout = true, max_body = true,
+    rate = true }
 local ROUTES_MAX, TIMERS_MAX, PATH_BYTES_MAX = 200, 50, 200
 local BODY_BYTES_MAX, ANONYMOUS_BODY_BYTES, ANONYMOUS_RATE = 1 << 20, 64 << 10, 600
 local UNIT_MS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
@@ -74,13 +79,16 @@ local function compile_route(where, route)
     end
     for key in pairs(route) do
         if not ROUTE_FIELDS[key] then
-            fail(where, "unknown field `%s`; use access, run, timeout, max_body or rate", tostring(key))
+            fail(where, "unknown field `%s`; use access, staff_role, run, timeout, max_body or rate", tostring(key))
         end
     end
     local pattern, names = compile_path(where, route[2])
     local access = route.access or "operator"
     local anonymous = ANONYMOUS[access]
     if anonymous == nil then fail(where, "`access` must be public, guest, client, operator or admin") end
+    if route.staff_role ~= nil and (anonymous or not staff.is_requirement(route.staff_role)) then
+        fail(where, "`staff_role` must be door, cashier, manager or none, and the route must need a login")
+    end
     if type(route.run) ~= "function" then fail(where, "`run` must be a function(ctx, req)") end
     local timeout_ms = milliseconds(route.timeout or "30s")
     if not timeout_ms or timeout_ms < 1 or timeout_ms > 600000 then
@@ -88,6 +96,7 @@ local function compile_route(where, route)
     end
     return {
         method = route[1], path = route[2], pattern = pattern, names = names, access = access, run = route.run,
+        staff_role = route.staff_role, lowest_role = staff.role_for { access = access, staff_role = route.staff_role },
         timeout_ms = timeout_ms,
         max_body = integer_field(where, route, "max_body", anonymous and ANONYMOUS_BODY_BYTES or BODY_BYTES_MAX, 0,
             BODY_BYTES_MAX),

@@ -28,6 +28,11 @@ function M.require_role(tx, role, what)
     deny { code = "NOPERM", message = ("%s needs the staff role `%s` or access `operator`"):format(what, role) }
 end
 
+--- Returns true if `value` is valid as the `staff_role` of a command or a route.
+---@param value any
+---@return boolean
+function M.is_requirement(value) return RANKS[value] ~= nil end
+
 --- Returns the lowest role that may use a plugin's route, or "none".
 ---@param route { access: string, staff_role?: string }
 ---@return string

@@ -145,16 +145,27 @@ local tls = types.with_short_form("`\"auto\"` or table", types.record {
     return long
 end)
 
-local user = types.record {
+--- Gives a user with a staff role the access level that scripts and policies see for that role.
+local function expand_staff_role(path, value)
+    if type(value) ~= "table" or value.staff_role == nil then return value end
+    if value.access ~= nil then fail(path, "has both `access` and `staff_role`; remove one of them") end
+    local long = { access = value.staff_role == "door" and "client" or "operator" }
+    for name, item in pairs(value) do long[name] = item end
+    return long
+end
+
+local user = types.with_short_form("table", types.record {
     { "password", types.string, required = 'env "SOME_VARIABLE"', show = false,
         help = "The password as plain text, or the hash that `usher config password` prints." },
     { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
         show_default = true, help = "The user's access level. Each level includes the ones before it." },
+    { "staff_role", types.choice("staff role", { "door", "cashier", "manager" }),
+        help = "The user's role in the box office. It is used instead of `access`." },
     { "roles", types.list(types.string), help = "Role names that a policy's rules can check." },
     { "resends", resend_window, shown_as = "resends_ms",
         help = "For Redis libraries that resend a command after reconnecting: an identical command on a new "
             .. "connection within this time, such as `\"10s\"`, counts as the same request." },
-}
+}, expand_staff_role)
 
 local CA = { "ca", types.string, show = false, default_text = "the system's certificate authorities",
     help = "A PEM file with the certificate authority that is trusted for this URL." }

@@ -7,7 +7,7 @@ local json = require "cjson"
 --- The lowest access level that may use each command (docs/reference/commands.md). The spec fails for a command that is
 --- not listed, so every new command must be added here.
 local LEVEL = {
-    public = [[events event seats prices help commands whoami exit history complete complete-argument watch
+    public = [[events event seats prices help commands whoami permissions exit history complete complete-argument watch
         seat-names
         get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
@@ -18,7 +18,7 @@ local LEVEL = {
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         arrange-chart arrangement
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
-        takings sales codes set-code remove-code ticket scan jobs
+        takings sales codes set-code remove-code ticket scan jobs audit
         set-price-list price-list price-lists remove-price-list preview-prices
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies

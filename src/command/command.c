@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "command/permission.h"
 
 static const char *const type_names[] = {
     [ARG_STRING] = "string",     [ARG_INT] = "int",           [ARG_BOOL] = "bool",
@@ -18,6 +19,7 @@ static const char *const type_names[] = {
     [ARG_ONE_OF] = "one_of",     [ARG_ONE_OF + 1] = NULL,
 };
 static const char *const level_names[] = { "public", "client", "operator", "admin", NULL };
+static const char *const staff_role_names[] = { "door", "cashier", "manager", "none", NULL };
 static const char *const read_names[] = { NULL, "local", "linearizable" };
 static const char *const reserved[] = { "request",   "dry-run", "dry_run",     "min-index",
                                         "min_index", "local",   "linearizable" };
@@ -64,6 +66,13 @@ const char *access_name(int level)
     return level >= 0 && level <= ACCESS_ADMIN ? level_names[level] : "?";
 }
 int access_parse(struct span name) { return name_index(level_names, name); }
+
+const char *staff_role_name(int role) { return staff_role_names[role - STAFF_DOOR]; }
+int staff_role_parse(struct span name)
+{
+    int index = name_index(staff_role_names, name);
+    return index < 0 ? -1 : STAFF_DOOR + index;
+}
 
 bool command_option_reserved(struct span name)
 {
@@ -455,6 +464,7 @@ void command_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');
     put_brief_fields(out, def);
+    put_optional(out, "staff_role", staff_role_name(command_staff_role(def)));
     put_optional(out, "since", def->since);
     put_optional(out, "description", def->description);
     put_optional(out, "response", def->response);

@@ -39,6 +39,13 @@ enum access_level { ACCESS_PUBLIC, ACCESS_CLIENT, ACCESS_OPERATOR, ACCESS_ADMIN 
 const char *access_name(int level);
 int access_parse(struct span name); /* Returns -1 for an unknown name. */
 
+/* The staff roles in ascending order (see permission.h). STAFF_UNSET means that a user has no role,
+ * or that a command declares none. Only a command or a route can have STAFF_NONE, which no role
+ * reaches. */
+enum staff_role { STAFF_UNSET, STAFF_DOOR, STAFF_CASHIER, STAFF_MANAGER, STAFF_NONE };
+const char *staff_role_name(int role);  /* `role` must not be STAFF_UNSET. */
+int staff_role_parse(struct span name); /* Returns -1 for an unknown name. */
+
 enum command_kind { COMMAND_TRANSACTION, COMMAND_NODE };
 /* The default consistency of a transaction command that only reads. */
 enum command_read { READ_NONE /* The command writes. */, READ_LOCAL, READ_LINEARIZABLE };
@@ -86,6 +93,7 @@ struct command_def {
     bool console_only;        /* The command needs a terminal, so OpenAPI omits it. */
     char *plugin;             /* The plugin that defines the command, or NULL. */
     int kind, access, read;
+    int staff_role;       /* The declared enum staff_role. Use command_staff_role() for checks. */
     struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
     struct guest_def *guest; /* NULL if guests may not call the command. */

@@ -496,11 +496,11 @@ static char *text_or(lua_State *L, const char *name, const char *otherwise)
  * aliases. */
 static void read_strings(lua_State *L, struct command_def *def)
 {
-    static const char *const keys[] = { "name",         "aliases",     "group",    "kind",
-                                        "access",       "summary",     "example",  "args",
-                                        "options",      "read",        "run",      "again",
-                                        "since",        "description", "response", "errors",
-                                        "console_only", "guest",       NULL };
+    static const char *const keys[] = { "name",         "aliases",     "group",      "kind",
+                                        "access",       "summary",     "example",    "args",
+                                        "options",      "read",        "run",        "again",
+                                        "since",        "description", "response",   "errors",
+                                        "console_only", "guest",       "staff_role", NULL };
     def->name = text_member(L, 1, "name");
     if (read_complete(L, 1, "")) {
         luaL_error(L, "unknown key 'complete': it belongs to an argument, as in "
@@ -607,6 +607,10 @@ static int read_protected(lua_State *L)
                           r->kind == COMMAND_NODE ? "node" : "transaction");
     }
     def->access = word_member(L, 1, "access", access_parse, ACCESS_CLIENT);
+    def->staff_role = word_member(L, 1, "staff_role", staff_role_parse, STAFF_UNSET);
+    if (def->access == ACCESS_PUBLIC && def->staff_role > STAFF_DOOR) {
+        return luaL_error(L, "'staff_role' cannot restrict a command with access 'public'");
+    }
     def->read = word_member(L, 1, "read", read_parse, READ_NONE);
     def->args = mem_zalloc(ARGS_MAX * sizeof(*def->args));
     if (def->args == NULL) {

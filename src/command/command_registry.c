@@ -288,6 +288,19 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
+/* Gives `def` the staff role of the built-in command that it replaces, unless it declares a role or
+ * another access level. Without `since`, a command that has the name of a newer built-in one may be
+ * unrelated to it, and inherits nothing. Neither does an admin command, because an older copy of it
+ * lacks the checks that limit what a role may do with it. */
+static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
+{
+    bool related = def->since != NULL || guest_declaration_is_inherited(built_in->since);
+    if (related && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
+        def->access == built_in->access && def->access != ACCESS_ADMIN) {
+        def->staff_role = built_in->staff_role;
+    }
+}
+
 /* Prepares `entry` to replace the registered command `old`. The old definition is kept in
  * entry->replaced if it is the built-in one, and is freed otherwise. A replacement without a
  * response type inherits that of `old`, so that the OpenAPI document stays typed when a policy
@@ -306,6 +319,9 @@ static bool take_over(struct registered *entry, const struct registered *old)
         entry->replaced = old->def;
     } else {
         command_def_free(old->def);
+    }
+    if (entry->replaced != NULL) {
+        inherit_staff_role(entry->def, entry->replaced);
     }
     return true;
 }

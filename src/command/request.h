@@ -20,6 +20,8 @@ struct policy_user {
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" if the guest is
      * not known, as in a rehearsal. */
     const char *guest;
+    /* An enum staff_role below STAFF_NONE. If it is set, `access` is ACCESS_PUBLIC. */
+    int staff_role;
 };
 /* The user name under which all guests' requests are logged. */
 #define GUEST_USER "guest"

@@ -24,7 +24,7 @@ struct account {
     struct account *next;
     char *name;
     char **roles;
-    int level;
+    int level, staff_role;
     bool has_digest; /* True if `digest` holds the HMAC of the correct password. */
     bool hashed;
     uint64_t resends_ms;
@@ -129,6 +129,15 @@ static struct account *find_account(const struct access *a, struct span name)
     return found;
 }
 
+void access_set_staff_role(struct access *a, const char *name, int role)
+{
+    struct account *account = find_account(a, span_of(name));
+    if (account != NULL && role != STAFF_UNSET) {
+        account->staff_role = role;
+        account->level = ACCESS_PUBLIC;
+    }
+}
+
 /* Sets how long a repeated write by this user counts as a resend of the earlier one. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
@@ -216,6 +225,7 @@ static struct policy_user user_of(const struct account *account)
     return (struct policy_user){
         .name = span_of(account->name),
         .access = account->level,
+        .staff_role = account->staff_role,
         .roles = (const char *const *)account->roles,
     };
 }

@@ -40,6 +40,8 @@ int access_add(struct access *a, const char *name, const char *password, int lev
  * disables this. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
 uint64_t access_resends_ms(const struct access *a, struct span name);
+/* Replaces a user's access level with an enum staff_role. STAFF_UNSET changes nothing. */
+void access_set_staff_role(struct access *a, const char *name, int role);
 /* Returns the number of users, or 0 if `a` is NULL. */
 size_t access_count(const struct access *a);
 

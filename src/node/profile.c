@@ -24,6 +24,7 @@ int profile_access(const struct config *config, struct access **out, struct erro
         const struct config_user *user = &config->users[i];
         int code = access_add(a, user->name, user->password, user->access,
                               (const char *const *)user->roles, e);
+        access_set_staff_role(a, user->name, user->staff_role);
         access_set_resends(a, user->name, user->resends_ms);
         if (code != 0) {
             error_prefix(e, "%s: %s.users.%s", config->file, config->profile, user->name);

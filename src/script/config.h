@@ -18,7 +18,8 @@
 
 struct config_user {
     char *name, *password;
-    int access; /* An enum access_level. */
+    int access;     /* An enum access_level. */
+    int staff_role; /* An enum staff_role. If it is set, `access` does not apply. */
     char **roles;
     uint64_t resends_ms; /* 0 if resent commands are not detected. */
 };

@@ -34,8 +34,10 @@ struct config_field {
     FIELD(config, key, RECORDS, member), .count_offset = offsetof(struct config, member##_count),  \
                                          .fields = (rows), .record_bytes = sizeof(struct type)
 
-/* These lists are in the order of enum access_level, enum plain_from and enum mail_tls. */
+/* These lists are in the order of enum access_level, enum staff_role, enum plain_from and enum
+ * mail_tls. */
 static const char *const access_names[] = { "public", "client", "operator", "admin", NULL };
+static const char *const staff_role_names[] = { "", "door", "cashier", "manager", NULL };
 static const char *const plain_names[] = { "here", "all", "nobody", NULL };
 static const char *const mail_tls_names[] = { "required", "none", NULL };
 
@@ -43,6 +45,7 @@ static const struct config_field user_fields[] = {
     { FIELD(config_user, "name", STRING, name) },
     { FIELD(config_user, "password", STRING, password) },
     { FIELD(config_user, "access", CHOICE, access), .names = access_names },
+    { FIELD(config_user, "staff_role", CHOICE, staff_role), .names = staff_role_names },
     { FIELD(config_user, "roles", STRINGS, roles) },
     { FIELD(config_user, "resends", U64, resends_ms) },
     { 0 },

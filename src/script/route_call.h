@@ -15,7 +15,8 @@ struct scripts;
 
 /* Who may call a route, and within which limits. */
 struct route_terms {
-    int access; /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
+    int access;     /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
+    int staff_role; /* The lowest enum staff_role that may call the route. */
     bool guest;
     size_t body_bytes_max;
     unsigned rate; /* The requests per minute from one address, or 0 for no limit. */

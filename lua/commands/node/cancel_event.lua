@@ -42,6 +42,7 @@ end
 return {
     command {
         name = "cancel-event", kind = "node", group = "events", access = "operator",
+        staff_role = "manager",
         since = "0.3.0", response = "EventCancelled",
         summary = "Call off an event and record the refunds",
         example = "cancel-event 1",

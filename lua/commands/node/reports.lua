@@ -214,6 +214,7 @@ local ERRORS = {
 return {
     command {
         name = "takings", kind = "node", group = "orders", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "Takings[]|string",
         summary = "Report the money received and refunded, by day, user and method",
         example = "takings --from 2026-05-01 --to 2026-05-31 --zone Europe/Berlin",
@@ -226,6 +227,7 @@ return {
     },
     command {
         name = "sales", kind = "node", group = "orders", access = "operator",
+        staff_role = "manager",
         since = "0.3.0", response = "Sales[]|string",
         summary = "Report the tickets sold, by event, category and ticket type",
         example = "sales --from 2026-01-01 --by event,category",

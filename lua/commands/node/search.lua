@@ -45,7 +45,10 @@ local function order_of_ticket(text)
 end
 
 --- Implements `search`, which returns the order with this ticket code, or else one page of orders that match the text.
-local function search(_, req)
+local function search(ctx, req)
+    if ctx.user.staff_role == "door" and not req.event then
+        return nil, "door staff can only search the orders of one event", "NOPERM", "add --event"
+    end
     local text, limit = table.concat(req.text, " "), req.limit or LIMIT_DEFAULT
     if limit < 1 or limit > LIMIT_MAX then
         return nil, ("--limit must be between 1 and %d"):format(LIMIT_MAX), "BADARG"
@@ -67,6 +70,7 @@ end
 
 return command {
     name = "search", kind = "node", group = "orders", access = "operator",
+    staff_role = "door",
     since = "0.3.0", response = "FoundOrders",
     summary = "Find orders by name, email address, phone number, seat or code",
     example = "search ann --limit 10",

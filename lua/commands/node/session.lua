@@ -7,8 +7,23 @@ return {
         since = "0.1.0", response = "User",
         summary = "Show the current user",
         example = "whoami",
-        description = [[Returns the name, access level and roles of the user who sends the command.]],
+        description = [[Returns the name, access level, staff role and roles of the user who sends the command.]],
         run = function(ctx) return ctx.user end,
+    },
+    command {
+        name = "permissions", kind = "node", group = "session", access = "public",
+        since = "0.3.0", response = "string[]",
+        summary = "List the commands that the current user may run",
+        example = "permissions",
+        description = [[Returns the names of the commands that the user's access level or staff role permits. A command
+            may still reject some of its options.]],
+        run = function()
+            local names = json.list {}
+            for _, definition in ipairs(node.commands()) do
+                if node.may(definition.name) then names[#names + 1] = definition.name end
+            end
+            return names
+        end,
     },
     command {
         name = "config", kind = "node", group = "session", access = "operator",

@@ -54,6 +54,7 @@ return plugin {
     commands = {
         command {
             name = "mail-tickets", group = "orders", access = "operator", summary = "Mail an order's tickets again",
+            staff_role = "cashier",
             args = { { "order", "order", help = "the order's ID" } },
             options = { { "for-visitor", "bool", help = "skip past events, and obey the setting resend_every" } },
             run = triggers.resend,

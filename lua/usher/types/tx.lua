@@ -5,7 +5,9 @@
 --- The authenticated user who sent a request. This is an account from the configuration, not a customer.
 ---@class User
 ---@field name string The user's name.
----@field access "public"|"client"|"operator"|"admin" The user's access level.
+---@field access "public"|"client"|"operator"|"admin" The user's access level. It is `"client"` for door staff,
+--- and `"operator"` for cashiers and managers.
+---@field staff_role? "door"|"cashier"|"manager" The user's staff role, if any.
 ---@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that
 --- role.
 ---@field guest? true Present if the request comes from a guest of the shop.

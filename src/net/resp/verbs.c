@@ -183,7 +183,9 @@ const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_r
     return v != NULL && !is_command(c, req, v) ? v : NULL;
 }
 
-int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e)
+/* Returns 0 if the connection's user has the access level, or else ERR_NOAUTH or ERR_NOPERM. */
+static int verb_check_access(const struct resp_conn *c, const char *name, int access,
+                             struct error *e)
 {
     if (c->user.access >= access) {
         return 0;

@@ -32,7 +32,6 @@ const struct resp_verb *verb_named(struct span name);
 /* Returns the verb that `req` names, or NULL if the request should go to the service as a command.
  */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req);
-int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e);
 /* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e);

@@ -64,7 +64,7 @@ async function tryLogin(login) {
 }
 
 /** @param {User} user */
-const isStaff = (user) => user.access === "operator" || user.access === "admin";
+const isStaff = (user) => user.staff_role !== undefined || user.access === "operator" || user.access === "admin";
 
 /** Returns the Authorization header of this tab's login, or null. @returns {string|null} */
 export const storedLogin = () => tabStore.getItem(LOGIN_KEY) ?? loadCheckInSession()?.login ?? null;

@@ -14,7 +14,7 @@ export const ROUTES = [
     [/^\/staff\/orders\/([^/]+)$/, "counter/counter.js", "orders", "openOrder"],
     [/^\/staff\/customers(?:\/([^/]+))?$/, "views/customers.js", "orders"],
     [/^\/staff\/tickets$/, "views/tickets.js", "orders"],
-    [/^\/staff\/door(?:\/([^/]+))?$/, "views/door.js", "check-in"],
+    [/^\/staff\/door(?:\/([^/]+))?$/, "views/door.js", "admit"],
     [/^\/staff\/productions(?:\/([^/]+))?(?:\/([^/]+))?$/, "views/productions/index.js", "add-event"],
     [/^\/staff\/new$/, "views/new_event.js", "add-event"],
     [/^\/staff\/charts\/([^/]+)\/arrange$/, "views/arrange.js", "add-event"],

@@ -159,7 +159,7 @@ async function start() {
         document.body.append(loginForm(venue));
         return;
     }
-    await loadPermissions(user);
+    await loadPermissions();
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
     window.addEventListener("popstate", () => show(user, venue, false));

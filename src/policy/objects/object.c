@@ -9,6 +9,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "command/permission.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 #include "store/event_catalog.h"
@@ -204,7 +205,7 @@ const struct event *object_event(lua_State *L, int index)
 bool vm_may_see_event(lua_State *L, const struct event *ev)
 {
     const struct policy_user *user = vm_of(L)->user;
-    return user == NULL || (user->access >= ACCESS_OPERATOR && user->guest == NULL) ||
+    return user == NULL || (user_nearest_level(user) >= ACCESS_OPERATOR && user->guest == NULL) ||
            !event_is_draft(ev);
 }
 

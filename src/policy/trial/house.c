@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/ticket_cipher.h"
+#include "command/permission.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/plugins/plugin_access.h"
 #include "policy/plugins/plugin_store.h"
@@ -184,8 +185,8 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* Reads the user {name=, access=, roles=, guest=} at `index`. Its strings are valid as long as the
- * table.
+/* Reads the user {name=, access=, staff_role=, roles=, guest=} at `index`. Its strings are valid as
+ * long as the table.
  * [-0, +1] */
 static struct policy_user *check_user(lua_State *L, int index)
 {
@@ -218,7 +219,13 @@ static struct policy_user *check_user(lua_State *L, int index)
     if (lua_getfield(L, index, "guest") == LUA_TSTRING) {
         u->user.guest = lua_tostring(L, -1);
     }
-    lua_pop(L, 4);
+    if (lua_getfield(L, index, "staff_role") == LUA_TSTRING) {
+        u->user.access = ACCESS_PUBLIC;
+        u->user.staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
+        luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
+                      "unknown staff role");
+    }
+    lua_pop(L, 5);
     return &u->user;
 }
 
@@ -295,7 +302,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
                         uint64_t now_ms)
 {
     const struct call *c = &b->call;
-    if (user->access < c->def->access && !user_is_plugin(user)) {
+    if (!user_may_run(user, c->def) && !user_is_plugin(user)) {
         b->response.code =
             error_set(&b->response.error, ERR_NOPERM, "`%s` needs the access level %s",
                       c->def->name, access_name(c->def->access));

@@ -1,6 +1,7 @@
 /* Runs commands on a copy of the state. Each write is a log entry that commits immediately. */
 #include "policy/trial/state_copy.h"
 
+#include "command/permission.h"
 #include "store/effects/effect.h"
 
 #define EXPIRE_BATCH 256
@@ -176,7 +177,7 @@ void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
     }
     const struct command_def *def = c->call.def;
     expire_holds(c, now_ms);
-    if (user->access < def->access) {
+    if (!user_may_run(user, def)) {
         a->code = error_set(&a->error, ERR_NOPERM, "`%s` needs the access level %s", def->name,
                             access_name(def->access));
     } else if (def->read != READ_NONE) {

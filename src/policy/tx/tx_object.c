@@ -1,6 +1,7 @@
 /* Creates the `tx` object, implements its fields and registers its methods. */
 #include <lauxlib.h>
 
+#include "command/permission.h"
 #include "policy/objects/object.h"
 #include "policy/objects/object_class.h"
 #include "policy/response/response.h"
@@ -9,7 +10,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes tx.user, {name=, access=, guest=, roles={"x", x=true}}, built once per call. [-0, +1] */
+/* Pushes tx.user, {name=, access=, staff_role=, guest=, roles={"x", x=true}}, built once per call.
+ * [-0, +1] */
 static void push_user(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -23,8 +25,12 @@ static void push_user(lua_State *L)
     lua_createtable(L, 0, 3);
     vm_push_span(L, user != NULL ? user->name : span_make(NULL, 0));
     lua_setfield(L, -2, "name");
-    lua_pushstring(L, access_name(user != NULL ? (int)user->access : anonymous_access));
+    lua_pushstring(L, access_name(user != NULL ? user_nearest_level(user) : anonymous_access));
     lua_setfield(L, -2, "access");
+    if (user != NULL && user->staff_role != STAFF_UNSET) {
+        lua_pushstring(L, staff_role_name(user->staff_role));
+        lua_setfield(L, -2, "staff_role");
+    }
     if (user != NULL && user->guest != NULL) {
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "guest");

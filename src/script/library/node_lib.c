@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/core/feature.h"
+#include "command/permission.h"
 #include "policy/policy.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
@@ -175,7 +176,7 @@ static int node_may(lua_State *L)
     struct span name;
     name.data = luaL_checklstring(L, 1, &name.len);
     const struct command_def *def = registry_find(script_vm(L)->scripts->registry, name);
-    lua_pushboolean(L, def != NULL && task_current(L)->user.access >= def->access);
+    lua_pushboolean(L, def != NULL && user_may_run(&task_current(L)->user, def));
     return 1;
 }
 

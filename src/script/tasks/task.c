@@ -17,6 +17,7 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "command/permission.h"
 #include "sandbox/lua_json.h"
 #include "script/tasks/await.h"
 
@@ -659,8 +660,12 @@ void push_context(lua_State *L, const struct policy_user *user)
     lua_newtable(L);
     lua_pushlstring(L, user->name.data != NULL ? user->name.data : "", user->name.len);
     lua_setfield(L, -2, "name");
-    lua_pushstring(L, access_name(user->access));
+    lua_pushstring(L, access_name(user_nearest_level(user)));
     lua_setfield(L, -2, "access");
+    if (user->staff_role != STAFF_UNSET) {
+        lua_pushstring(L, staff_role_name(user->staff_role));
+        lua_setfield(L, -2, "staff_role");
+    }
     lua_newtable(L);
     for (lua_Integer i = 0; user->roles != NULL && user->roles[i] != NULL; i++) {
         lua_pushstring(L, user->roles[i]);

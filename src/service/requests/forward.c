@@ -113,22 +113,31 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 
 /* ---- Sending requests ---------------------------------------------------------- */
 
-/* Encodes a user's name, access level and roles. A guest ID is sent as an extra role, if the
- * cluster's feature level supports it. */
+/* Encodes an extra role that consists of a marker byte and a text. */
+static void put_marked_role(struct buf *b, char mark, const char *text)
+{
+    buf_put_varint(b, strlen(text) + 2);
+    buf_put_u8(b, (uint8_t)mark);
+    buf_put(b, text, strlen(text) + 1);
+}
+
+/* Encodes a user's name, access level and roles. A staff role is sent as an extra role. So is a
+ * guest ID, if the cluster's feature level supports it. */
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
     bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
-    size_t roles = 0;
-    while (user->roles != NULL && user->roles[roles] != NULL && roles < FORWARD_ROLES_MAX) {
+    size_t marked = guest || user->staff_role != STAFF_UNSET, roles = 0;
+    while (user->roles != NULL && user->roles[roles] != NULL &&
+           marked + roles < FORWARD_ROLES_MAX) {
         roles++;
     }
     buf_put_span(b, user->name);
     buf_put_u8(b, (uint8_t)user->access);
-    buf_put_varint(b, roles + guest);
+    buf_put_varint(b, marked + roles);
     if (guest) {
-        buf_put_varint(b, strlen(user->guest) + 2);
-        buf_put_u8(b, FORWARD_GUEST_MARK);
-        buf_put(b, user->guest, strlen(user->guest) + 1);
+        put_marked_role(b, FORWARD_GUEST_MARK, user->guest);
+    } else if (marked) {
+        put_marked_role(b, FORWARD_STAFF_MARK, staff_role_name(user->staff_role));
     }
     for (size_t i = 0; i < roles; i++) {
         buf_put_bytes(b, user->roles[i], strlen(user->roles[i]) + 1);
@@ -160,10 +169,27 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
 }
 
+/* Returns whether the request needs its user's staff role while the leader may be a version that
+ * does not know roles. Such a leader would reject it with a misleading message. */
+static bool needs_newer_leader(const struct pending *p)
+{
+    return p->user.staff_role != STAFF_UNSET && p->parsed != 0 &&
+           p->call.def->access > ACCESS_PUBLIC &&
+           store_feature_level(cluster_store(p->service->cluster)) < LEVEL_ORDERS_AND_PLUGINS;
+}
+
 void forward_send(struct pending *p)
 {
     struct service *s = p->service;
     struct error e;
+    if (needs_newer_leader(p)) {
+        (void)error_set(&e, ERR_NOTREADY,
+                        "staff roles cannot be used until every node runs 0.3.0 or later");
+        error_hint(&e, "upgrade all nodes, or log in as a user with an access level");
+        pending_reject(p, &e);
+        pending_free(p);
+        return;
+    }
     if (!p->is_read) {
         pending_make_id(p);
     }

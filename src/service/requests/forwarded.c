@@ -215,6 +215,18 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
+/* Sets a user's roles from the NULL-terminated list of a request record, whose first element may be
+ * a marked guest ID or staff role. An unknown staff role grants nothing. */
+static void set_roles(struct policy_user *user, const char *const *roles)
+{
+    bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
+    bool staff = roles[0] != NULL && roles[0][0] == FORWARD_STAFF_MARK;
+    int role = staff ? staff_role_parse(span_of(roles[0] + 1)) : -1;
+    user->guest = guest ? roles[0] + 1 : NULL;
+    user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
+    user->roles = roles + (guest || staff);
+}
+
 /* Queues a request that another node has forwarded. It is dropped if the queue is full. */
 static void accept_request(struct service *s, struct forwarding_peer *from,
                            struct shared_args *args, const struct forwarded_request *in,
@@ -270,9 +282,7 @@ bool forwarded_receive(struct service *s, const char *address, const uint8_t *da
         bool ok = read_request(&r, &in, argv, role, &n);
         ASSERT(ok);
         role[n] = NULL;
-        bool guest = n > 0 && role[0][0] == FORWARD_GUEST_MARK;
-        in.user.guest = guest ? role[0] + 1 : NULL;
-        in.user.roles = role + guest;
+        set_roles(&in.user, role);
         accept_request(s, from, args, &in, argv);
         argv += in.argc;
         role += n + 1;

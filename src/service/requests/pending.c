@@ -13,6 +13,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/released_texts.h"
+#include "command/permission.h"
 #include "policy/plugins/plugin_access.h"
 #include "service/service_impl.h"
 
@@ -226,20 +227,7 @@ static int check_access(const struct pending *p, const struct command_def *def, 
         return plugin_check_call(cluster_store(p->service->cluster), p->service->registry, user,
                                  def, e);
     }
-    if (user->access >= def->access) {
-        return 0;
-    }
-    if (user->name.len == 0) {
-        (void)error_set(e, ERR_NOAUTH, "`%s` needs a user with access `%s`", def->name,
-                        access_name(def->access));
-        error_hint(e, "log in first: AUTH USER PASSWORD");
-        return e->code;
-    }
-    (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
-                    def->name, access_name(def->access), (int)user->name.len, user->name.data,
-                    access_name(user->access));
-    error_hint(e, "an admin can raise this user's `access` in config.lua");
-    return e->code;
+    return user_check_command(user, def, e);
 }
 
 int pending_parse(struct pending *p, struct error *e)

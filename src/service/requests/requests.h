@@ -72,6 +72,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 /* A role that starts with this byte is not a role: the rest is a guest's customer ID. It is sent
  * only from feature level 3, because an older leader would show it to the policy as a role. */
 #define FORWARD_GUEST_MARK '\1'
+/* If the first role starts with this byte, the rest of it is the name of the user's staff role. An
+ * older leader ignores it, and sees a user with public access. */
+#define FORWARD_STAFF_MARK '\2'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
 void forwarding_free(struct forwarding *f);

@@ -13,6 +13,7 @@
 
 #include "base/list.h"
 #include "base/mem.h"
+#include "command/permission.h"
 #include "service/watching/event_state.h"
 #include "service/watching/seat_watch.h"
 
@@ -29,7 +30,7 @@ struct event_reader {
     struct event_reader *next, *prev;
     bool waiting;             /* Whether the reader is in that list. */
     uint64_t backlog_checked; /* The backlog up to this index is known to be within the limit. */
-    int access;
+    struct policy_user user;  /* Only its access level and staff role are set. */
     bool validating;   /* The state was requested only to check that its index reaches `after`. */
     bool state_shared; /* The state was requested by another reader, so it may be older than
                           `after`. */
@@ -54,7 +55,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
 }
 
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
-                                       int access, event_reader_cb cb, void *arg)
+                                       const struct policy_user *user, event_reader_cb cb,
+                                       void *arg)
 {
     struct event_reader *r = event.len <= ID_BYTES_MAX ? mem_zalloc(sizeof *r) : NULL;
     if (r == NULL) {
@@ -64,7 +66,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
     r->cb = cb;
     r->arg = arg;
     r->after = after;
-    r->access = access;
+    r->user = (struct policy_user){ .access = user->access, .staff_role = user->staff_role };
     r->id_len = (uint32_t)event.len;
     memcpy(r->id, event.data, event.len);
     r->watch = service_watch(s, event, on_change, r);
@@ -72,7 +74,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
         mem_free(r);
         return NULL;
     }
-    if (access >= ACCESS_OPERATOR) {
+    if (user_nearest_level(user) >= ACCESS_OPERATOR) {
         watch_include_drafts(r->watch);
     }
     return r;
@@ -201,7 +203,7 @@ static enum event_update_kind request_state(struct event_reader *r, bool newest,
     static const struct error forbidden = { .code = ERR_NOPERM,
                                             .message = "you may not see this event's seats" };
     const struct command_def *seats = registry_find(r->service->registry, span_of("seats"));
-    if (seats != NULL && r->access < seats->access) {
+    if (seats != NULL && !user_may_run(&r->user, seats)) {
         out->error = &forbidden;
         return UPDATE_FAILED;
     }
@@ -233,7 +235,8 @@ static enum event_update_kind deliver_change(struct event_reader *r, struct even
  * the error for an event that does not exist. */
 static bool is_hidden(struct event_reader *r, struct event_update *out)
 {
-    if (r->access >= ACCESS_OPERATOR || !event_state_is_draft(r->service, event_of(r))) {
+    if (user_nearest_level(&r->user) >= ACCESS_OPERATOR ||
+        !event_state_is_draft(r->service, event_of(r))) {
         return false;
     }
     static _Thread_local struct error missing;

@@ -35,11 +35,12 @@ struct event_update {
 typedef void (*event_reader_cb)(void *arg);
 
 /* Opens a reader. `after` is the newest index that the client has seen, or EVENT_READER_NEW.
- * `access` is the client's access level; if it is too low for `seats`, reading the full state fails
+ * If `user` may not run `seats`, reading the full state fails
  * with NOPERM. Returns NULL if memory runs out or the event ID is too long. Call
  * event_reader_next() before waiting for `cb`. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
-                                       int access, event_reader_cb cb, void *arg);
+                                       const struct policy_user *user, event_reader_cb cb,
+                                       void *arg);
 /* Gets the next update. Call it until it returns UPDATE_NONE or UPDATE_LATER. Also call it once per
  * second, so that transient failures are retried. */
 enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out);

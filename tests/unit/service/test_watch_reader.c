@@ -40,7 +40,8 @@ static void follow_as(struct follower *f, struct node *n, const char *event, uin
                       int access)
 {
     f->index = after == EVENT_READER_NEW ? 0 : after;
-    f->reader = event_reader_open(n->service, span_of(event), after, access, read_updates, f);
+    f->reader = event_reader_open(n->service, span_of(event), after,
+                                  &(struct policy_user){ .access = access }, read_updates, f);
     assert_non_null(f->reader);
     read_updates(f);
 }
@@ -304,8 +305,9 @@ static void test_idle_readers_cost_nothing(void **state)
     struct node *l = world_wait_leader(w);
     size_t calls = 0;
     for (size_t i = 0; i < CROWD; i++) {
-        crowd[i] = event_reader_open(l->service, span_of("1"), EVENT_READER_NEW, ACCESS_ADMIN,
-                                     count_call, &calls);
+        crowd[i] =
+            event_reader_open(l->service, span_of("1"), EVENT_READER_NEW,
+                              &(struct policy_user){ .access = ACCESS_ADMIN }, count_call, &calls);
         assert_int_equal(event_reader_next(crowd[i], &item), UPDATE_LATER);
     }
     for (size_t i = 0; i < CROWD / 2; i++) {

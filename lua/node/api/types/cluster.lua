@@ -163,10 +163,22 @@ object("LogEntry", "A transaction in the replicated log, or an entry without tra
 
 object("Key", "An API key.", {
     { "name", "string", "The key's name." },
-    { "access", "AccessLevel", "Its access level." },
+    { "access", "AccessLevel", "Its access level. For a staff role, it is the nearest level." },
+    { "staff_role?", "StaffRole", "Its staff role." },
     { "key?", "string", "The secret. It is returned only once, by `key create`." },
     { "created?", "time", "When it was created. Only from `key list`." },
     INDEX,
+})
+
+object("AuditEntry", "One change in the audit trail.", {
+    { "number", "integer", "The entry's serial number." },
+    { "time", "time", "When the change was made." },
+    { "user", "string", "The user who made it. It is empty on a node without users." },
+    { "kind", "'production'|'date'|'prices'|'code'|'override'|'customer'|'key'|'policy'|'plugin'",
+        "What kind of thing was changed." },
+    { "action", "string", "What was done, such as `created`, `changed` or `removed`." },
+    { "subject", "string", "The ID or name of what was changed. Of a code, it is only the last characters." },
+    { "details?", "any", "Values by name. A changed value is an object with `from` and `to`." },
 })
 
 object("KeyRevoked", "The result of revoking an API key.", {

@@ -9,10 +9,12 @@ local LABEL = { "seat", "string", "The seat's label." }
 section "Scripts and sessions"
 
 alias("AccessLevel", "'public'|'client'|'operator'|'admin'", "An access level. Each includes the ones before it.")
+alias("StaffRole", "'door'|'cashier'|'manager'", "A role in the box office. Each includes the ones before it.")
 
 object("User", "The user of a connection.", {
     { "name", "string", "The user's name. It is empty without authentication." },
-    { "access", "AccessLevel", "The user's access level." },
+    { "access", "AccessLevel", "The user's access level. For a staff role, it is the nearest level." },
+    { "staff_role?", "StaffRole", "The user's staff role, which decides what the user may run." },
     { "roles?", "string[]", "The user's roles, which rules can exempt." },
 })
 
@@ -61,6 +63,7 @@ object("Command", "The definition of a command.", {
     { "kind", "'transaction'|'node'", "Whether it uses the replicated state or runs on the node that receives it." },
     { "group", "string", "The group under which `help` lists it." },
     { "access", "AccessLevel", "The access level that it needs." },
+    { "staff_role", "StaffRole|'none'", "The lowest staff role that may run it." },
     { "read?", "'local'|'linearizable'", "The default consistency, if the command only reads." },
     { "summary", "string", "A description in one line." },
     { "description?", "string", "The full description." },

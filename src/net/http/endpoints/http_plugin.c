@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "command/permission.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/guard/ip_address.h"
 #include "net/http/shop/http_shop.h"
@@ -294,11 +295,11 @@ static void put_request_headers(const struct http_exchange *x, bool logged_in, s
     }
 }
 
-/* Returns true if the user has the route's access level. Otherwise responds with an error or the
- * login page, and returns false. */
-static bool check_user(struct http_exchange *x, int access)
+/* Returns true if the user has the route's access level or staff role. Otherwise responds with an
+ * error or the login page, and returns false. */
+static bool check_user(struct http_exchange *x, const struct route_terms *terms)
 {
-    if (x->user.access >= access) {
+    if (user_meets(&x->user, terms->access, terms->staff_role)) {
         return true;
     }
     bool navigates = span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
@@ -309,7 +310,7 @@ static bool check_user(struct http_exchange *x, int access)
         page_serve_login(x);
     } else {
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
-                      "this route needs access `%s`", access_name(access));
+                      "this route needs access `%s`", access_name(terms->access));
     }
     return false;
 }
@@ -336,7 +337,7 @@ void plugin_serve(struct http_exchange *x)
     static const struct route_output output = { on_respond, on_write, on_end, on_fail };
     const struct route_terms *terms = route_call_terms(x->route);
     bool logged_in = terms->access > ACCESS_PUBLIC;
-    if (!check_user(x, terms->access) || (terms->guest && !identify_guest(x))) {
+    if (!check_user(x, terms) || (terms->guest && !identify_guest(x))) {
         return;
     }
     uint8_t address[16];

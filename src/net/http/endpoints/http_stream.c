@@ -364,7 +364,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
     }
     struct http_stream *s = streams_of(h) != NULL ? mem_zalloc(sizeof *s) : NULL;
     if (s != NULL) {
-        s->reader = event_reader_open(h->o.service, event, after, x->user.access, on_news, s);
+        s->reader = event_reader_open(h->o.service, event, after, &x->user, on_news, s);
     }
     if (s == NULL || s->reader == NULL) {
         mem_free(s);

@@ -296,20 +296,21 @@ static bool check_basic(struct http_exchange *x, struct span text)
     return result == ACCESS_GRANTED;
 }
 
-/* Sets the request's user from an API key's record, {"name": ..., "access": ...}, as key.lua stores
- * it. Returns false if the record is invalid. */
+/* Sets the request's user from an API key's record, {"name": ..., "access": ..., "staff_role":
+ * ...}, as key.lua stores it. Returns false if the record is invalid. */
 static bool read_key_value(struct http_exchange *x, struct span value)
 {
     struct json_scan s;
     enum json_token token;
     size_t len = 0;
-    int access = -1;
+    int access = -1, staff_role = STAFF_UNSET;
     json_scan_init(&s, value);
     do {
         token = json_next(&s);
         bool name = token == JSON_KEY && span_is(s.text, "name");
         bool level = token == JSON_KEY && span_is(s.text, "access");
-        if ((name || level) && json_next(&s) != JSON_STRING) {
+        bool role = token == JSON_KEY && span_is(s.text, "staff_role");
+        if ((name || level || role) && json_next(&s) != JSON_STRING) {
             break;
         }
         if (name) {
@@ -317,11 +318,15 @@ static bool read_key_value(struct http_exchange *x, struct span value)
             len = n > 0 && n < (int)sizeof x->key_name ? (size_t)n : 0;
         } else if (level) {
             access = access_parse(s.text);
+        } else if (role) {
+            staff_role = staff_role_parse(s.text);
         }
     } while (token != JSON_DONE && token != JSON_FAILED);
     json_scan_free(&s);
-    x->user = (struct policy_user){ .name = span_make(x->key_name, len), .access = access };
-    return len > 0 && access >= 0;
+    x->user = (struct policy_user){ .name = span_make(x->key_name, len),
+                                    .access = access,
+                                    .staff_role = staff_role };
+    return len > 0 && access >= 0 && staff_role >= 0 && staff_role != STAFF_NONE;
 }
 
 /* Looks up an API key in the local store and makes its owner the request's user. Returns false if

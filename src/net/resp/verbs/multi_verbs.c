@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "command/permission.h"
 #include "net/resp/verbs.h"
 #include "service/service.h"
 
@@ -90,7 +91,7 @@ static int check_command(struct resp_conn *c, const struct resp_request *req, st
     memset(&call, 0, sizeof call);
     int rc = call_parse(r, req->argc, req->argv, &call, e);
     if (rc == 0) {
-        rc = verb_check_access(c, call.def->name, call.def->access, e);
+        rc = user_check_command(&c->user, call.def, e);
     }
     call_free(&call);
     return rc;

@@ -251,8 +251,8 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     if (push_parse_channel(channel, &event)) {
         s->watch = service_watch(c->server->o.service, event, on_change, s);
     } else if (parse_resume_channel(channel, &event, &after)) {
-        s->reader = event_reader_open(c->server->o.service, event, after, c->user.access,
-                                      on_reader_update, s);
+        s->reader =
+            event_reader_open(c->server->o.service, event, after, &c->user, on_reader_update, s);
     }
     if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);

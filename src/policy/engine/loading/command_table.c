@@ -4,6 +4,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "command/permission.h"
 #include "policy/engine/engine.h"
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
@@ -105,7 +106,7 @@ int tx_completion(lua_State *L)
     if (def == NULL || def->kind != COMMAND_TRANSACTION) {
         return vm_rejectf(L, ERR_NOTFOUND, "the policy has no command '%s'", lua_tostring(L, 2));
     }
-    if (p->user != NULL && p->user->access < def->access) {
+    if (p->user != NULL && !user_may_run(p->user, def)) {
         return vm_rejectf(L, ERR_NOPERM, "`%s` needs access `%s`", def->name,
                           access_name(def->access));
     }

@@ -1,0 +1,46 @@
+--- The command `audit`, which reads the audit trail.
+local audit = require "engine.audit"
+local helpers = require "engine.order_helpers"
+
+local LIMIT_MAX = 200
+
+--- Returns the command that lists the entries after `cursor`.
+local function next_command(req, cursor)
+    local words = { "audit" }
+    for _, name in ipairs { "kind", "from", "to", "limit" } do
+        if req[name] then words[#words + 1] = ("--%s %s"):format(name, req[name]) end
+    end
+    return table.concat(words, " ") .. " --after " .. cursor
+end
+
+--- Implements `audit`, which returns one page of the audit trail.
+local function list(tx, req)
+    if req.limit < 1 or req.limit > LIMIT_MAX then
+        deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(LIMIT_MAX) }
+    elseif req.after and not audit.is_cursor(req.after) then
+        deny { code = "BADARG", message = "--after must be the cursor from the previous page" }
+    end
+    local entries, cursor = audit.page(tx, req)
+    return helpers.list(entries, cursor ~= nil, cursor and next_command(req, cursor))
+end
+
+return {
+    command {
+        name = "audit", group = "orders", kind = "transaction", access = "operator", read = "linearizable",
+        since = "0.3.0", response = "(AuditEntry|More)[]",
+        summary = "List who changed what, and when",
+        example = "audit --kind key",
+        description = [[Lists changes to productions, dates, prices, codes, API keys, policies and plugins, and
+            overrides of rules, newest first. The trail starts at feature level 3, and keeps the latest 50,000 entries
+            of each kind.]],
+        options = {
+            { "kind", "one_of", choices = audit.KINDS, help = "only this kind of change" },
+            { "from", "time", help = "only changes at or after this time" },
+            { "to", "time", help = "only changes before this time" },
+            { "limit", "int", default = "50", help = "the number of entries in a page, at most 200" },
+            { "after", "string", meta = "CURSOR", help = "continue the list after this cursor" },
+        },
+        errors = { BADARG = "`--limit` or `--after` is invalid." },
+        run = list,
+    },
+}

@@ -1,0 +1,181 @@
+--- Tests that the node enforces staff roles on every interface. Requests go to a follower, so writes are forwarded.
+local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
+local json = require "cjson"
+
+local ROLES = { "door", "cashier", "manager" }
+local RANKS = { door = 1, cashier = 2, manager = 3, none = 4 }
+
+--- Commands whose lowest role must not change by accident.
+local LOWEST_ROLE = {
+    door = "events seats admit scan admissions ticket order search",
+    cashier = "book hold confirm cancel move pay refund reserve orders block takings",
+    manager = "add-event set-event remove-event cancel-event set-code codes forget sales audit key",
+    none = [[status nodes doctor health log monitor config ps kill scripts webhooks get set keys policy policies
+        deploy-policy rollback-policy plugin install-plugin change-plugin backup snapshot drain add-node]],
+}
+
+local PLUGIN = [[
+local function who(_, req) return { body = req.user } end
+return plugin { name = "desk", routes = {
+    { "GET", "/door", staff_role = "door", run = who }, { "GET", "/cashier", access = "client", run = who },
+    { "GET", "/manager", run = who }, { "GET", "/none", access = "admin", run = who } },
+    page = { menu = { { "Door", "/door" }, { "Books", "/manager" } } },
+    commands = { command { name = "leader-sees", access = "operator", staff_role = "door",
+        run = function(tx)
+            return { access = tx.user.access, role = tx.user.staff_role, roles = #tx.user.roles }
+        end } } }
+]]
+
+describe("staff roles", function()
+    local c, root, follower
+    local clients = {}
+
+    local function connect(i, name)
+        local client = c:connect(i, 30)
+        assert(client:call("AUTH", name, "secret"))
+        return client
+    end
+
+    -- Returns the error code of a command that a role sends, or "OK".
+    local function outcome(role, ...)
+        local reply, why = clients[role]:call(...)
+        return reply and "OK" or why:match "^%u+"
+    end
+
+    local function post(key, command, arguments)
+        return c.web:post(follower, "/v1/" .. command, arguments or {}, "-H", "Authorization: Bearer " .. key)
+    end
+
+    setup(function()
+        c = plugin_cluster.new { n = 2, start = false, profile = [[users = {
+            root = { password = "secret", access = "admin" }, desk = { password = "secret", access = "operator" },
+            door = { password = "secret", staff_role = "door" },
+            cashier = { password = "secret", staff_role = "cashier", roles = { "house" } },
+            manager = { password = "secret", staff_role = "manager" },
+            named = { password = "secret", access = "client", roles = { "manager" } } }]] }
+        c:start(1)
+        c:start(2)
+        root = plugin_cluster.log_in(c, "root", "secret")
+        plugin_cluster.install(c, "desk", PLUGIN, root)
+        root("add-event", "1", '[{"row":"A","seats":20}]')
+        follower = root("status").role == "leader" and 2 or 1
+        for _, name in ipairs { "door", "cashier", "manager", "desk", "named" } do
+            clients[name] = connect(follower, name)
+        end
+    end)
+    teardown(function()
+        for _, client in pairs(clients) do client:close() end
+        c:close()
+    end)
+
+    it("admit each command from its lowest role on, and list it in `permissions`", function()
+        local definitions = {}
+        for _, definition in ipairs(root "commands") do definitions[definition.name] = definition end
+        for role, names in pairs(LOWEST_ROLE) do
+            for name in names:gmatch "%S+" do assert.equal(role, definitions[name].staff_role, name) end
+        end
+        for _, role in ipairs(ROLES) do
+            local listed = {}
+            for _, name in ipairs(clients[role]:json "permissions") do listed[name] = true end
+            for name, definition in pairs(definitions) do
+                local permitted = RANKS[role] >= RANKS[definition.staff_role]
+                assert.equal(permitted, listed[name] == true, role .. " " .. name)
+                assert.equal(permitted and "BADARG" or "NOPERM", outcome(role, name, "--no-such-option"),
+                    role .. " " .. name)
+            end
+        end
+    end)
+
+    it("reach the leader with a forwarded request, apart from the user's other roles", function()
+        for role, expected in pairs { door = { "client", 0 }, cashier = { "operator", 1 } } do
+            local seen = clients[role]:json "leader-sees"
+            assert.same({ role, table.unpack(expected) }, { seen.role, seen.access, seen.roles })
+        end
+        assert.is_nil(clients.desk:json("leader-sees").role)
+    end)
+
+    it("let a cashier sell at the list price, and door staff admit", function()
+        assert.equal("NOPERM", outcome("door", "book", "1", "ann", "A1"))
+        assert.equal("NOPERM", outcome("cashier", "book", "1", "ann", "A1", "--set-price", "1"))
+        assert.equal("OK", outcome("manager", "book", "1", "bob", "A2", "--set-price", "1"))
+        local order = clients.cashier:json("book", "1", "ann", "A1").order
+        assert.equal("NOPERM", outcome("door", "search", "ann"))
+        assert.equal(order, clients.door:json("search", "ann", "--event", "1")[1].order)
+        assert.equal("OK", outcome("door", "admit", order))
+        assert.equal("NOPERM", outcome("door", "cancel", order))
+    end)
+
+    it("apply to MULTI, and give no console, scripts, backup, cluster details or metrics", function()
+        assert.equal("OK", outcome("door", "MULTI"))
+        assert.equal("NOPERM", outcome("door", "book", "1", "eve", "A3"))
+        assert.equal("OK", outcome("door", "DISCARD"))
+        assert.equal("OK", outcome("cashier", "MULTI"))
+        assert.equal("QUEUED", clients.cashier:call("book", "1", "eve", "A3"))
+        assert.equal("OK", outcome("cashier", "DISCARD"))
+        assert.equal("NOPERM", outcome("manager", "USHER.SESSION"))
+        assert.equal("NOPERM", outcome("manager", "USHER.RUN", "x", "return 1"))
+        assert.equal("NOPERM", outcome("manager", "USHER.BACKUP"))
+        assert.is_nil(clients.manager:call("INFO"):find("leader:", 1, true))
+        assert.equal(403, (c.web:get(follower, "/metrics", "-u", "manager:secret")))
+    end)
+
+    it("apply to a node script's commands and to what they call", function()
+        assert.equal("NOPERM", outcome("door", "reserve-seat", "1", "cy", "A4"))
+        assert.equal("OK", outcome("cashier", "reserve-seat", "1", "cy", "A4"))
+        assert.equal("NOPERM", outcome("manager", "get-logs"))
+    end)
+
+    it("apply to a plugin's routes and menu", function()
+        for _, role in ipairs(ROLES) do
+            for needed, rank in pairs(RANKS) do
+                local status, user = c.web:get(follower, "/x/desk/" .. needed, "-u", role .. ":secret")
+                assert.equal(RANKS[role] >= rank and 200 or 403, status, role .. " " .. needed)
+                if status == 200 then assert.equal(role, user.staff_role) end
+            end
+        end
+        assert.equal(1, #clients.cashier:json "plugin-menu")
+        assert.equal(2, #clients.manager:json "plugin-menu")
+    end)
+
+    it("do not change what access levels and role names mean", function()
+        assert.equal("NOPERM", outcome("named", "orders"))
+        assert.equal("NOPERM", outcome("desk", "key", "list"))
+        assert.same({ name = "desk", access = "operator", roles = {} }, clients.desk:json "whoami")
+    end)
+
+    it("let a manager give and revoke staff logins, but no other keys", function()
+        local shop = root("key", "create", "shop", "--access", "admin").key
+        local boss = clients.manager:json("key", "create", "Zoë", "--staff-role", "manager").key
+        local status, created = post(boss, "key", { action = "create", name = "gate", staff_role = "door" })
+        assert.equal(200, status)
+        local _, who = post(created.key, "whoami")
+        assert.same({ "key:gate", "door" }, { who.name, who.staff_role })
+        assert.equal(403, (post(created.key, "book", { event = "1", customer = "x", seats = { "A9" } })))
+        assert.equal(403, (post(created.key, "key")))
+        assert.equal(403, (post(boss, "key", { action = "create", name = "x" })))
+        assert.equal(403, (post(boss, "key", { action = "create", name = "x", access = "admin" })))
+        assert.equal(400, (post(boss, "key", { action = "create", name = "x", access = "admin", staff_role = "door" })))
+        assert.equal(403, (post(boss, "key", { action = "revoke", name = "shop" })))
+        local _, listed = post(boss, "key")
+        assert.is_nil(json.encode(listed):find "shop")
+        assert.equal(200, (post(boss, "key", { action = "revoke", name = "gate" })))
+        process.wait_for("the key stops working", 20, function() return post(created.key, "whoami") == 401 end)
+        assert.equal(200, (post(shop, "nodes")))
+    end)
+
+    it("carry over to a policy's copies of commands and to streams, except for admin commands", function()
+        local files = root("policies", "0").files
+        root("deploy-policy", json.encode { ["admission.lua"] = files["admission.lua"], ["kv.lua"] = files["kv.lua"],
+            ["policy.lua"] = [[return policy { commands = { (require "admission"), (require "kv"),
+                command { name = "key", access = "admin", run = function() return true end },
+                command { name = "ticket", access = "operator", run = function() return true end },
+                command { name = "seats", access = "client", args = { { "event", "event" } },
+                    run = function() return {} end } } }]] })
+        process.wait_for("the follower has the policy", 20, function() return outcome("door", "ticket") == "NOPERM" end)
+        assert.equal("BADARG", outcome("door", "admit"))
+        assert.equal("NOPERM", outcome("manager", "get", "x"))
+        assert.equal("NOPERM", outcome("manager", "key"))
+        assert.equal(403, (c.web:get(follower, "/v1/events/1/stream", "-u", "door:secret")))
+    end)
+end)

@@ -1,0 +1,63 @@
+/* Implements the permission checks of permission.h. */
+#include "command/permission.h"
+
+#include "base/released_texts.h"
+
+int command_staff_role(const struct command_def *def)
+{
+    if (def->access == ACCESS_PUBLIC) {
+        return STAFF_DOOR;
+    }
+    if (def->staff_role != STAFF_UNSET) {
+        return def->staff_role;
+    }
+    if (def->access == ACCESS_CLIENT) {
+        return STAFF_CASHIER;
+    }
+    /* Node commands for operators inspect and control the cluster, unless they declare a role. */
+    return def->access == ACCESS_OPERATOR && def->kind == COMMAND_TRANSACTION ? STAFF_MANAGER
+                                                                              : STAFF_NONE;
+}
+
+bool user_meets(const struct policy_user *user, int access, int staff_role)
+{
+    return user->access >= access || (staff_role != STAFF_UNSET && user->staff_role >= staff_role);
+}
+
+bool user_may_run(const struct policy_user *user, const struct command_def *def)
+{
+    return user->access >= def->access || user->staff_role >= command_staff_role(def);
+}
+
+int user_check_command(const struct policy_user *user, const struct command_def *def,
+                       struct error *e)
+{
+    if (user_may_run(user, def)) {
+        return 0;
+    }
+    if (user->staff_role != STAFF_UNSET) {
+        int needed = command_staff_role(def);
+        (void)error_set(e, ERR_NOPERM, "`%s` needs %s `%s`; user %.*s has the staff role `%s`",
+                        def->name, needed == STAFF_NONE ? "access" : "the staff role",
+                        needed == STAFF_NONE ? access_name(def->access) : staff_role_name(needed),
+                        SPAN_ARG(user->name), staff_role_name(user->staff_role));
+    } else if (user->name.len == 0) {
+        (void)error_set(e, ERR_NOAUTH, "`%s` needs a user with access `%s`", def->name,
+                        access_name(def->access));
+        error_hint(e, "log in first: AUTH USER PASSWORD");
+    } else {
+        (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
+                        def->name, access_name(def->access), SPAN_ARG(user->name),
+                        access_name(user->access));
+        error_hint(e, "an admin can raise this user's `access` in config.lua");
+    }
+    return e->code;
+}
+
+int user_nearest_level(const struct policy_user *user)
+{
+    if (user->staff_role == STAFF_UNSET) {
+        return user->access;
+    }
+    return user->staff_role == STAFF_DOOR ? ACCESS_CLIENT : ACCESS_OPERATOR;
+}

@@ -1,0 +1,26 @@
+/* Decides whether a user may run a command or use a route.
+ *
+ * A user has either an access level or a staff role. The `access` of a user with a role is
+ * ACCESS_PUBLIC, so any check that does not know roles grants nothing. That includes the checks of
+ * a leader of an older version. */
+#ifndef USHER_COMMAND_PERMISSION_H
+#define USHER_COMMAND_PERMISSION_H
+
+#include "command/request.h"
+
+/* Returns the lowest staff role that may run a command, or STAFF_NONE. It is the declared role, or
+ * else follows from the command's access level and kind. */
+int command_staff_role(const struct command_def *def);
+/* Returns whether the user has the access level `access`, or a role of at least `staff_role`. */
+bool user_meets(const struct policy_user *user, int access, int staff_role);
+bool user_may_run(const struct policy_user *user, const struct command_def *def);
+/* Returns 0 if the user may run the command. Otherwise sets `e` and returns ERR_NOAUTH for an
+ * anonymous user, or ERR_NOPERM. */
+int user_check_command(const struct policy_user *user, const struct command_def *def,
+                       struct error *e);
+/* Returns the access level that decides what a permitted command shows to the user, such as drafts.
+ * It is client for door staff, operator for the other roles, and otherwise the user's own. Lua code
+ * sees this level. It must not decide whether the user may run something. */
+int user_nearest_level(const struct policy_user *user);
+
+#endif
