@@ -115,6 +115,13 @@ for _, name in ipairs { "stripe", "mollie" } do
             assert.equal(700, c:must(1, "order", order).balance)
         end)
 
+        it("reconciles a payment that comes after more ledger entries than fit into one page", function()
+            assert.equal(0, (c:run("bench", "--requests", "1100", "--keep")))
+            shop:buy()
+            assert.is_true(#c:must(1, "ledger", "--after", "1000") > 0)
+            assert.same({}, c:must(1, "reconcile"))
+        end)
+
         it("refunds only the rest after a refund from the dashboard that it has not heard of", function()
             local order, checkout = shop:buy()
             shop:fake("configure", { lostWebhooks = 1 })

@@ -8,7 +8,7 @@ local M = {}
 --- (refunded or charged back). It reads all entries since `from`, because refunds can come after the period.
 local function ledger_totals(ctx, from)
     local totals = {}
-    for entry in ctx.usher.each("ledger", { from = from, limit = 1000 }) do
+    for entry in ctx.usher.each("ledger", { from = from }) do
         local reference = entry.kind == "payment" and entry.method == ctx.name and (entry.reference or "none")
         local id = refunds.provider_reference(reference or entry.kind == "refund" and entry.method == ctx.name
             and entry.payment_reference or nil)

@@ -206,9 +206,11 @@ async function checkPurchase(purchase) {
 /** Checks `reconcile`. Only a lost webhook about something that began at the provider may leave a difference. */
 async function checkReconciliation() {
     const differences = await run("reconcile");
+    console.log(`reconcile listed ${differences.length} differences after ${elapsed()}`);
     for (const row of differences) {
         const payment = fakes[row.provider].find(row.reference);
-        assert.ok(payment.chargebacks.length + payment.refunds.length > ownRefunds(payment).length, JSON.stringify(row));
+        if (payment.chargebacks.length + payment.refunds.length > ownRefunds(payment).length) continue;
+        assert.fail(JSON.stringify({ row, payment, ledger: await run("ledger", { order: row.order }) }));
     }
     assert.deepEqual(await run("reconcile", { record: true }), []);
     return differences.length;
