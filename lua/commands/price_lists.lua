@@ -91,6 +91,10 @@ local function replace_codes(tx, id, list, specs, previous)
                 message = other.price_list and ("this code belongs to the price list '%s'"):format(other.price_list)
                     or "this code already exists" }, 0)
         end
+        if previous[name] and previous[name].per ~= specs[name].per and code_data().used(tx, name) > 0 then
+            error({ code = "CONFLICT", field = ("codes[%d].code"):format(i), hint = "create another code",
+                message = "this code is in use, so it cannot change between counting orders and tickets" }, 0)
+        end
         specs[name].price_list = id
         code_data().set(tx, name, specs[name])
     end

@@ -27,7 +27,6 @@ local AMOUNT_MAX = 10 ^ 12
 local function reject(path, problem, ...)
     error({ code = "BADARG", message = ("%s: %s"):format(path, problem:format(...)), field = path }, 0)
 end
-M.reject = reject
 
 local function child_path(path, key) return path == "" and key or path .. "." .. key end
 
@@ -191,7 +190,7 @@ local function read_code(path, entry, currency)
     spec.unlimited = spec.uses == nil or nil
     spec.per_customer = read_count(path .. ".per_customer", entry.per_customer)
     local valid, problem = code_data.read(name, spec)
-    if not valid then reject(path, "%s", problem) end
+    if not valid then reject(spec.from and spec.to and path .. ".to" or path, "%s", problem) end
     return { code = name, spec = valid }
 end
 

@@ -1,0 +1,288 @@
+/* The form for a price list. It has no button of its own: the production's form embeds it and calls `save`. */
+import { Problem } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { EXPONENTS } from "../../shared/currencies.js";
+import { money } from "../../shared/money.js";
+import { fetchAll, runCommand } from "../data/ask.js";
+import { staffLocale } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
+import { errorBox, runAction } from "../parts/problem.js";
+import { confirmDiscard } from "../parts/unsaved.js";
+import { createPreview } from "./price_preview.js";
+import { codeCells, feeCells, labelled, priceFields, selectBox, taxCells, typeCells } from "./price_rows.js";
+
+const t = useWords("prices");
+useStyles("prices");
+
+/** @typedef {import("./price_rows.js").Definition} Definition */
+/** @typedef {import("./price_rows.js").Entry} Entry */
+/** @typedef {"types"|"fees"|"taxes"|"codes"} Part */
+/** @typedef {{ price_list: string, name: string, currency: string, changed_at: number }} Summary */
+/** The response of `price-list`. A list that has not been stored yet has no ID.
+ * @typedef {{ price_list?: string, definition: Definition, code_uses: Record<string, number>,
+ *   productions: { title: string }[] }} PriceList */
+
+/** For each part of the definition, the entry that its Add button creates. @type {Record<Part, (all: Definition) => Entry>} */
+const NEW_ENTRY = {
+    types: () => ({ prices: {} }),
+    fees: ({ fees }) => ({ ...fees.length === 0 && { text: t("fee-default") }, amount: "", per: "ticket" }),
+    taxes: ({ taxes }) => ({ ...taxes.length === 0 && { text: t("tax-default") }, included: true }),
+    codes: () => ({ percent: "" }),
+};
+
+/** Returns a list that is not stored yet. @param {Definition} definition @returns {PriceList} */
+const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [] });
+
+/** Returns an empty list. It has the currency, fees, taxes and staff tickets of the list that was changed last, because a venue
+ * rarely varies those. @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. */
+async function newList(lists, currency = "EUR") {
+    const latest = lists.toSorted((a, b) => b.changed_at - a.changed_at)[0];
+    /** @type {Definition} */
+    const model = latest ? (await runCommand("price-list", { id: latest.price_list })).definition
+        : { currency, fees: [], taxes: [],
+            types: [{ type: "comp", name: t("comp"), staff_only: true, prices: { default: "0" } }] };
+    return unsavedList({ currency: model.currency, prices: {}, fees: model.fees, taxes: model.taxes, codes: [],
+        types: model.types.filter((one) => one.staff_only && Object.keys(one.prices).join() === "default") });
+}
+
+/** Returns the choices of the currency field. @param {string} current @returns {[string, string][]} */
+function currencyChoices(current) {
+    const names = new Intl.DisplayNames(staffLocale(), { type: "currency" });
+    const codes = new Set([...Intl.supportedValuesOf("currency"), current]);
+    return [...codes].sort().map((code) => [code, `${code} – ${names.of(code)}`]);
+}
+
+/** Returns the translated message for a field that the server rejected.
+ * @param {string} path @param {string} code The error code. @param {string} currency */
+function faultText(path, code, currency) {
+    const key = /(^|\.)prices\./.test(path) ? "amount" : path.split(".").at(-1) ?? "";
+    if (code === "CONFLICT") return t(key === "code" ? "fault-code-taken" : "fault-currency");
+    if (key === "amount") {
+        const digits = EXPONENTS[currency] ?? 2;
+        // The server rejects a comma before three decimals, because it looks like a thousands separator.
+        const example = digits === 0 ? "1200"
+            : (12.5).toLocaleString(digits === 2 ? staffLocale() : "en", { minimumFractionDigits: digits });
+        return t("fault-amount", { example });
+    }
+    /** @type {Record<string, string>} */
+    const keys = { prices: "fault-price", percent: "fault-percent", uses: "fault-count", per_customer: "fault-count",
+        name: "fault-name", text: "fault-name", code: "fault-code", to: "fault-period" };
+    return keys[key] && t(keys[key]);
+}
+
+class PriceForm {
+    element = h("div", { class: "price-form", oninput: (/** @type {Event} */ event) => this.#onInput(event) });
+    #head = h("div", { class: "stack" });
+    #body = h("div", { class: "price-parts" });
+    #errors = h("div");
+    #preview = createPreview(() => this.#list.definition, (prices) => this.#showAllIn(prices));
+    #dirty = false;
+    #lists;
+    #list;
+    #categories;
+    #ownId;
+
+    /** @param {Summary[]} lists @param {PriceList} list @param {string[]} categories */
+    constructor(lists, list, categories) {
+        this.#lists = lists;
+        this.#list = list;
+        this.#categories = categories;
+        this.#ownId = list.price_list;
+        this.element.append(this.#head, this.#body, this.#preview.element, this.#errors);
+        this.#render();
+    }
+
+    currency() { return this.#list.definition.currency; }
+    isDirty() { return this.#dirty; }
+
+    /** Shows the price fields for another chart. A list that is not stored yet drops the prices of other categories.
+     * @param {{ categories: string[] }} chart */
+    setChart({ categories }) {
+        const { definition, price_list: id } = this.#list;
+        for (const { prices } of id ? [] : [definition, ...definition.types]) {
+            for (const category of Object.keys(prices)) {
+                if (category !== "default" && !categories.includes(category)) delete prices[category];
+            }
+        }
+        this.#categories = categories;
+        this.#render();
+    }
+
+    /** Stores the list if it has changed. Returns its ID and currency, or null after showing what is wrong. An untouched empty
+     * list is not stored, so that a draft can get its prices later.
+     * @param {string} defaultId The ID for a new list. @param {string} [title] The name for a new list. */
+    async save(defaultId, title) {
+        const { definition, price_list: storedId } = this.#list;
+        let id = storedId ?? defaultId;
+        for (let n = 2; !storedId && this.#lists.some((one) => one.price_list === id); n++) id = `${defaultId}-${n}`;
+        const result = { price_list: id, currency: definition.currency };
+        const hasPrice = (/** @type {string} */ category) => Object.hasOwn(definition.prices, category);
+        const unpriced = hasPrice("default") ? undefined : this.#categories.find((category) => !hasPrice(category));
+        this.#clearFaults();
+        if (!storedId && !this.#dirty) return result;
+        if (unpriced !== undefined && this.#showFault(`prices.${unpriced}`, t("fault-price"))) return null;
+        if (!this.#dirty) return result;
+        try {
+            const name = definition.name ?? (title?.trim().slice(0, 60) || undefined);
+            this.#list = await runCommand("set-price-list", { id, definition: { ...definition, name } });
+            if (!storedId) this.#lists.push({ ...result, name: name ?? id, changed_at: Date.now() });
+            this.#dirty = false;
+            this.#render();
+            return result;
+        } catch (error) {
+            this.#showError(error);
+            return null;
+        }
+    }
+
+    /** @param {Event} event */
+    #onInput({ target }) {
+        if (!(target instanceof HTMLElement) || target.dataset.field === "list") return;
+        const isEmpty = !this.#list.price_list && !this.#dirty;
+        this.#dirty = !(isEmpty && target.dataset.field === "currency");
+        if (target.hasAttribute("aria-invalid")) this.#clearFaults();
+        this.#preview.update();
+    }
+
+    /** Replaces the list in the form with a stored one, or with a new one if `id` is empty. @param {string} id */
+    async #choose(id) {
+        await runAction(null, this.#errors, async () => {
+            if (this.#dirty && !await confirmDiscard()) return;
+            this.#list = id ? await runCommand("price-list", { id }) : await newList(this.#lists);
+            this.#dirty = false;
+        });
+        this.#render();
+        this.#field("list")?.focus();
+    }
+
+    /** Continues with a copy of the list. It has no codes, because each code belongs to one list. */
+    #copy() {
+        this.#list = unsavedList({ ...this.#list.definition, name: undefined, codes: [] });
+        this.#dirty = true;
+        this.#render();
+        this.#field("list")?.focus();
+    }
+
+    #render() {
+        this.#renderHead();
+        this.#renderParts();
+    }
+
+    /** Shows the choice of list, the currency, and the other productions that a change would affect. */
+    #renderHead() {
+        const { definition, price_list: id, productions } = this.#list;
+        const stored = this.#lists.map((one) => /** @type {[string, string]} */ ([one.price_list, one.name]));
+        const choice = selectBox([["", t("new-list")], ...stored], id ?? "", (value) => this.#choose(value));
+        const currency = selectBox(currencyChoices(definition.currency), definition.currency,
+            (value) => { definition.currency = value; });
+        choice.dataset.field = "list";
+        currency.dataset.field = "currency";
+        fill(this.#head, h("div", { class: "cells" }, this.#lists.length > 0 && labelled(t("price-list"), choice, "wide"),
+            labelled(t("currency"), currency, "wide")),
+        productions.length > (id === this.#ownId ? 1 : 0) && h("div", { class: "note line" },
+            h("p", null, t("shared", { titles: productions.map((one) => one.title).join(", ") })),
+            h("button", { type: "button", onclick: () => this.#copy() }, t("copy"))));
+    }
+
+    #renderParts() {
+        const { definition, code_uses: uses } = this.#list, categories = this.#categories;
+        const standard = h("div", { class: "cells price-row" },
+            h("div", { class: "cell name" }, h("strong", null, t("standard"))),
+            priceFields(definition.prices, "prices", categories, t("standard")));
+        fill(this.#body,
+            this.#part("types", (entry, path) => typeCells(entry, path, categories),
+                categories.length > 0 ? standard : h("p", { class: "soft" }, t("no-chart"))),
+            this.#part("fees", feeCells), this.#part("taxes", taxCells),
+            this.#part("codes", (entry, path) => codeCells(entry, path, uses[entry.code])));
+        this.#preview.update();
+    }
+
+    /** Returns the section for one part of the definition, with a row for each entry and a button that adds one.
+     * @param {Part} part @param {(entry: Entry, path: string) => HTMLElement[]} cells @param {HTMLElement} [first] */
+    #part(part, cells, first) {
+        const { definition } = this.#list, entries = definition[part];
+        const changed = (/** @type {string} */ focus) => {
+            this.#dirty = true;
+            this.#renderParts();
+            /** @type {HTMLElement|null} */ (this.#body.querySelector(`[data-part=${part}] ${focus}`))?.focus();
+        };
+        const rows = entries.map((entry, i) => {
+            const name = `${t(`${part}-one`)} ${i + 1}`;
+            const remove = h("button", { type: "button", class: "quiet remove", "aria-label": `${t("remove")}: ${name}`,
+                onclick: () => {
+                    entries.splice(i, 1);
+                    changed(".add");
+                } }, t("remove"));
+            return h("div", { class: "price-row", role: "group", "aria-label": name },
+                h("div", { class: "cells" }, cells(entry, `${part}[${i + 1}]`)), remove);
+        });
+        const add = h("button", { type: "button", class: "add", onclick: () => {
+            entries.push(NEW_ENTRY[part](definition));
+            changed(`[data-field^="${part}[${entries.length}]"]`);
+        } }, t(`${part}-add`));
+        return h("section", { "data-part": part },
+            h("div", null, h("h3", null, t(part)), h("p", { class: "help" }, t(`${part}-help`))), first, rows, add);
+    }
+
+    /** Shows below each price what a buyer pays for that ticket, if fees or taxes make it differ.
+     * @param {import("./price_preview.js").TicketPrice[]} prices */
+    #showAllIn(prices) {
+        const { types, currency } = this.#list.definition;
+        for (const note of this.#body.querySelectorAll(".all-in")) {
+            const { field = "", category } = note.parentElement?.querySelector("input")?.dataset ?? {};
+            const type = types[Number(/^types\[(\d+)/.exec(field)?.[1]) - 1];
+            const one = prices.find((price) => price.category === category && price.type_name === type?.name);
+            note.textContent = one && one.all_in !== one.price ? t("all-in", { amount: money(one.all_in, currency) }) : "";
+        }
+    }
+
+    /** Returns the control for a path, or else the first one inside that part of the definition. @param {string} path */
+    #field(path) {
+        const controls = [.../** @type {NodeListOf<HTMLElement>} */ (this.element.querySelectorAll("[data-field]"))];
+        return controls.find((one) => one.dataset.field === path)
+            ?? controls.find((one) => one.dataset.field?.startsWith(`${path}.`));
+    }
+
+    #clearFaults() {
+        this.#errors.replaceChildren();
+        this.element.querySelector(".fault")?.remove();
+        for (const name of ["aria-invalid", "aria-describedby"]) this.element.querySelector(`[${name}]`)?.removeAttribute(name);
+    }
+
+    /** Shows a message beside a field and focuses it. Returns false if the form has no such field.
+     * @param {string} path @param {string} message */
+    #showFault(path, message) {
+        const control = this.#field(path);
+        if (!control) return false;
+        control.closest("details")?.setAttribute("open", "");
+        control.closest(".cell")?.append(h("p", { class: "fault", id: "price-fault", role: "alert" }, message));
+        control.setAttribute("aria-invalid", "true");
+        control.setAttribute("aria-describedby", "price-fault");
+        control.focus();
+        control.scrollIntoView({ block: "center" });
+        return true;
+    }
+
+    /** Shows a rejection beside its field, or else below the form. @param {unknown} error */
+    #showError(error) {
+        const path = error instanceof Problem && error.json.field;
+        const message = path && faultText(path, error.code, this.currency());
+        if (message && this.#showFault(path, message)) return;
+        fill(this.#errors, errorBox(error));
+        this.#errors.scrollIntoView({ block: "center" });
+    }
+}
+
+/** Creates the form for the stored list `id`, or for a new list if there is none.
+ * @param {{ id?: string, chart?: string, categories?: string[], currency?: string }} options `categories` are those of the
+ * production's chart. `currency` is the default if the venue has no price list yet. */
+export async function createPriceForm({ id, categories = [], currency }) {
+    /** @type {Summary[]} */
+    const lists = await fetchAll("price-lists");
+    const stored = id && await runCommand("price-list", { id }).catch((problem) => {
+        if (problem.code !== "NOTFOUND") throw problem;
+    });
+    const list = stored || await newList(lists, currency);
+    if (id && currency && !stored) list.definition.currency = currency; // An existing production keeps its currency.
+    return new PriceForm(lists, list, categories);
+}

@@ -1,0 +1,99 @@
+/* The preview of the price form. The server prices a sample order with the code that it uses for sales. */
+import { Problem } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { runCommand } from "../data/ask.js";
+import { useWords } from "../parts/assets.js";
+import { describeError } from "../parts/problem.js";
+import { categoryName, labelled, selectBox } from "./price_rows.js";
+
+const t = useWords("prices");
+const DELAY_MS = 250;
+
+/** @typedef {import("./price_rows.js").Definition} Definition */
+/** @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in: number }} TicketPrice */
+/** @typedef {{ category?: string, count?: number, text?: string, total: number, included?: number }} Line */
+
+/** Returns a ticket in the syntax of `preview-prices`. @param {TicketPrice} one @param {string} count */
+const ticketArgument = (one, count) => `${one.category}*${count}${one.type ? `=${one.type}` : ""}`;
+
+/** @param {TicketPrice} one */
+const ticketName = (one) => `${one.type_name ?? t("standard")}, ${categoryName(one.category)}`;
+
+/** Returns the bill of a sample order as a table.
+ * @param {{ price: number, lines: Line[] }} order @param {TicketPrice} ticket @param {string} currency */
+function billTable(order, ticket, currency) {
+    const row = (/** @type {string} */ name, /** @type {number} */ amount, /** @type {string|null} */ className = null) =>
+        h("tr", { class: className }, h("th", { scope: "row" }, name), h("td", { class: "number" }, money(amount, currency)));
+    const added = order.lines.filter((line) => !line.included), included = order.lines.filter((line) => line.included);
+    return h("table", null, h("tbody", null,
+        added.map((line) => row(line.text ?? `${line.count} × ${ticketName(ticket)}`, line.total)),
+        row(t("buyer-pays"), order.price, "total"),
+        included.map((line) => row(t("includes", { name: line.text ?? "" }), line.included ?? 0, "soft"))));
+}
+
+/** Creates the preview. Call `update` after every change of the definition.
+ * @param {() => Definition} definition Returns the form's current definition.
+ * @param {(prices: TicketPrice[]) => void} onPrices Receives the all-in prices, or none while the definition is invalid. */
+export function createPreview(definition, onPrices) {
+    const controls = h("div", { class: "cells" }), bill = h("div", { class: "bill", "aria-live": "polite" });
+    const chosen = { ticket: "", count: "2", code: "" };
+    let timer = 0, latest = 0, offered = "";
+
+    /** Rebuilds the select boxes if their choices have changed. @param {TicketPrice[]} prices @param {string[]} codes */
+    function showControls(prices, codes) {
+        /** @type {Record<keyof chosen, [string, string][]>} */
+        const choices = { ticket: prices.map((one) => [ticketArgument(one, ""), ticketName(one)]),
+            count: ["1", "2", "3", "4", "6", "10"].map((count) => [count, count]),
+            code: [["", t("no-code")], ...codes.map((code) => /** @type {[string, string]} */ ([code, code]))] };
+        if (offered === JSON.stringify(choices)) return;
+        offered = JSON.stringify(choices);
+        fill(controls, /** @type {(keyof chosen)[]} */ (["ticket", "count", "code"]).map((key) => {
+            if (!choices[key].some(([value]) => value === chosen[key])) chosen[key] = choices[key][0][0];
+            return choices[key].length > 1 && labelled(t(`sample-${key}`), selectBox(choices[key], chosen[key], (value) => {
+                chosen[key] = value;
+                refresh();
+            }), key === "count" ? "narrow" : "");
+        }));
+    }
+
+    /** Requests the prices and the sample order. Responses are ignored once a newer request has started. */
+    async function refresh() {
+        const number = ++latest, current = structuredClone(definition());
+        try {
+            /** @type {{ prices: TicketPrice[] }} */
+            const { prices } = await runCommand("preview-prices", { definition: current });
+            if (number !== latest) return;
+            onPrices(prices);
+            showControls(prices, current.codes.map((one) => one.code));
+            const ticket = prices.find((one) => ticketArgument(one, "") === chosen.ticket) ?? prices[0];
+            const { order } = await runCommand("preview-prices",
+                { definition: current, tickets: [ticketArgument(ticket, chosen.count)], code: chosen.code || undefined });
+            if (number === latest) fill(bill, billTable(order, ticket, current.currency));
+        } catch (error) {
+            if (number !== latest) return;
+            onPrices([]);
+            fill(bill, h("p", { class: "soft" },
+                error instanceof Problem && error.json.field ? t("preview-incomplete") : describeError(error).text));
+        }
+    }
+
+    /** Refreshes the preview once the user has paused. A list without prices needs no request. */
+    function update() {
+        clearTimeout(timer);
+        latest++;
+        if (Object.keys(definition().prices).length > 0) {
+            timer = setTimeout(refresh, DELAY_MS);
+            return;
+        }
+        offered = "";
+        onPrices([]);
+        fill(controls);
+        fill(bill, h("p", { class: "soft" }, t("preview-empty")));
+    }
+
+    // Choosing another sample is not an edit, so the surrounding form must not see it.
+    const element = h("section", { class: "price-preview", oninput: (/** @type {Event} */ event) => event.stopPropagation() },
+        h("h3", null, t("preview")), controls, bill);
+    return { element, update };
+}

@@ -1,0 +1,132 @@
+/* The rows of the price form: ticket types, fees, taxes and promotion codes. Each row edits its entry of the list's definition in
+ * place. A control's `data-field` is the path that the server names when it rejects the value, such as "fees[1].amount". */
+import { h } from "../../shared/dom.js";
+import { localStart } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+
+const t = useWords("prices");
+
+/** @typedef {Record<string, any>} Entry */
+/** The argument of `set-price-list`.
+ * @typedef {{ name?: string, currency: string, prices: Record<string, string>, types: Entry[], fees: Entry[], taxes: Entry[],
+ *   codes: Entry[] }} Definition */
+
+/** Returns the display name of a seat category. @param {string} category */
+export const categoryName = (category) => category === "default" ? t("category-default")
+    : category.charAt(0).toLocaleUpperCase() + category.slice(1);
+
+/** Returns a control with its label. @param {string} label @param {HTMLElement} control @param {string} [className] */
+export const labelled = (label, control, className) =>
+    h("div", { class: `cell ${className ?? ""}` }, h("label", null, label, control));
+
+/** Returns a select box. @param {[string, string][]} options Values and their labels. @param {string} value
+ * @param {(value: string) => void} onChange */
+export function selectBox(options, value, onChange) {
+    const select = h("select", { oninput: () => onChange(select.value) },
+        options.map(([one, label]) => h("option", { value: one }, label)));
+    select.value = value;
+    return select;
+}
+
+/** Returns a text field that edits `entry[key]`. An empty field deletes the key.
+ * @param {Entry} entry @param {string} key @param {string} path @param {Record<string, any>} [attributes]
+ * @param {(text: string) => any} [convert] */
+function textField(entry, key, path, attributes = {}, convert = (text) => text) {
+    const input = h("input", { value: Object.hasOwn(entry, key) ? entry[key] : "", autocomplete: "off", "data-field": path,
+        ...attributes, oninput: () => {
+            if (input.value.trim() === "") delete entry[key];
+            else entry[key] = convert(input.value.trim());
+        } });
+    return input;
+}
+
+/** Returns a field for a limit. Text that is not a number is kept, so that the server rejects it.
+ * @param {Entry} entry @param {string} key @param {string} path */
+const limitField = (entry, key, path) => textField(entry, key, `${path}.${key}`,
+    { inputmode: "numeric", placeholder: t("unlimited") }, (text) => /^\d{1,12}$/.test(text) ? Number(text) : text);
+
+/** Returns a field for a time in the venue's zone. `entry[key]` is in milliseconds, or text once it has been edited.
+ * @param {Entry} entry @param {string} key @param {string} path */
+function timeField(entry, key, path) {
+    const time = entry[key];
+    // The Swedish format is ISO 8601 with a space instead of the T.
+    const value = typeof time === "number" ? new Date(time).toLocaleString("sv", { timeZone: localStart("").zone }) : time ?? "";
+    return textField(entry, key, `${path}.${key}`, { type: "datetime-local", value: value.slice(0, 16).replace(" ", "T") },
+        (text) => localStart(text).start);
+}
+
+/** @param {string} label @param {boolean} checked @param {(checked: boolean) => void} onChange */
+function checkbox(label, checked, onChange) {
+    const box = h("input", { type: "checkbox", checked, oninput: () => onChange(box.checked) });
+    return h("label", { class: "choice cell" }, box, label);
+}
+
+/** Returns a field for the amount or percentage of a fee or a code, and a select box that says which of them it is.
+ * @param {Entry} entry @param {string} path @param {"fee"|"discount"} kind */
+function amountOrPercent(entry, path, kind) {
+    const key = () => "percent" in entry ? "percent" : "amount";
+    const input = h("input", { value: entry[key()], inputmode: "decimal", autocomplete: "off", "data-field": `${path}.${key()}`,
+        oninput: () => { entry[key()] = input.value; } });
+    const choices = ["ticket", "order", "percent"].map((one) => /** @type {[string, string]} */ ([one, t(`${kind}-${one}`)]));
+    const select = selectBox(choices, key() === "percent" ? "percent" : entry.per, (choice) => {
+        for (const old of ["amount", "percent", "per"]) delete entry[old];
+        Object.assign(entry, choice === "percent" ? { percent: input.value } : { amount: input.value, per: choice });
+        input.dataset.field = `${path}.${key()}`;
+    });
+    return [labelled(t(`${kind}-value`), input, "narrow"), labelled(t(`${kind}-kind`), select)];
+}
+
+/** Returns a price field for each category. A ticket type that has one price for all categories gets a single field.
+ * @param {Record<string, string>} prices @param {string} path @param {string[]} categories @param {string} typeName */
+export function priceFields(prices, path, categories, typeName) {
+    const fallback = Object.hasOwn(prices, "default");
+    const single = fallback && Object.keys(prices).length === 1 && path !== "prices" && !categories.includes("default");
+    const shown = single ? ["default"] : [...new Set([...categories, ...Object.keys(prices)])];
+    return shown.map((category) => {
+        const label = category !== "default" ? categoryName(category) : t(shown.length === 1 ? "all-seats" : "category-default");
+        const input = textField(prices, category, `${path}.${category}`, { inputmode: "decimal", "data-category": category,
+            "aria-label": `${typeName}, ${label}`, placeholder: fallback && category !== "default" ? prices.default : null });
+        const cell = labelled(label, input, "narrow");
+        cell.append(h("span", { class: "help all-in" }));
+        return cell;
+    });
+}
+
+/** @param {Entry} type @param {string} path @param {string[]} categories */
+export function typeCells(type, path, categories) {
+    const prices = priceFields(type.prices, `${path}.prices`, categories, type.name || t("types-one"));
+    const name = textField(type, "name", `${path}.name`, { maxlength: 60, placeholder: t("type-example") });
+    name.addEventListener("input", () => {
+        delete type.type; // Tickets show the type's ID, so the server must derive it from the new name.
+        for (const cell of prices) {
+            cell.querySelector("input")?.setAttribute("aria-label", `${name.value}, ${cell.querySelector("label")?.textContent}`);
+        }
+    });
+    return [labelled(t("types-one"), name, "name"), ...prices,
+        checkbox(t("staff-only"), Boolean(type.staff_only), (checked) => { type.staff_only = checked; })];
+}
+
+/** @param {Entry} fee @param {string} path */
+export const feeCells = (fee, path) => [
+    labelled(t("fee-name"), textField(fee, "text", `${path}.text`, { maxlength: 60 }), "name"),
+    ...amountOrPercent(fee, path, "fee"),
+    checkbox(t("not-refunded"), fee.refundable === false, (checked) => { fee.refundable = !checked; })];
+
+/** @param {Entry} tax @param {string} path */
+export const taxCells = (tax, path) => [
+    labelled(t("tax-name"), textField(tax, "text", `${path}.text`, { maxlength: 60 }), "name"),
+    labelled(t("tax-rate"), textField(tax, "percent", `${path}.percent`, { inputmode: "decimal" }), "narrow"),
+    labelled(t("tax-kind"), selectBox([["included", t("tax-included")], ["added", t("tax-added")]],
+        tax.included ? "included" : "added", (choice) => { tax.included = choice === "included"; }))];
+
+/** @param {Entry} code @param {string} path @param {number|undefined} used How often the stored code is in use. */
+export function codeCells(code, path, used) {
+    const name = labelled(t("codes-one"), textField(code, "code", `${path}.code`,
+        { maxlength: 40, autocapitalize: "characters", spellcheck: "false" }), "name");
+    if (used !== undefined) name.append(h("span", { class: "help" }, t("code-used", { count: used })));
+    return [name, ...amountOrPercent(code, path, "discount"), labelled(t("code-uses"), limitField(code, "uses", path), "narrow"),
+        h("details", { open: ["per_customer", "from", "to"].some((key) => key in code) }, h("summary", null, t("code-more")),
+            h("div", { class: "cells" }, labelled(t("code-per-customer"), limitField(code, "per_customer", path), "name"),
+                labelled(t("code-from"), timeField(code, "from", path), "time"),
+                labelled(t("code-to"), timeField(code, "to", path), "time")))];
+}
