@@ -1,5 +1,6 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify (docs/guides/guests.md).
 local answers = require "engine.answers"
+local sale_dates = require "engine.sale_dates"
 
 local M = {}
 
@@ -49,6 +50,22 @@ local function check_order(declaration, order, customer)
     end
 end
 
+-- Rejects a request for new seats if the online sale of one of its events has ended. Booking an expired hold counts as
+-- such a request.
+local function check_events(tx, req, command, order)
+    local function check_places(places)
+        for _, place in ipairs(places) do sale_dates.check_guest(tx, place.event) end
+    end
+    if command.guest.books and order and order.status == "expired" then return check_places(order.seats) end
+    if not command.guest.reserves then return end
+    if type(req.event) == "userdata" then sale_dates.check_guest(tx, req.event) end
+    if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(req.seats) end
+    for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
+        local event = tx:event(id)
+        if event then sale_dates.check_guest(tx, event) end
+    end
+end
+
 --- Runs a command for a guest and returns its results. The engine calls this instead of the command's `run`.
 ---@param tx Tx
 ---@param req table
@@ -58,6 +75,7 @@ function M.run(tx, req, command, customer)
     local declaration = command.guest
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
+    check_events(tx, req, command, order)
     -- With an external checkout, sending the contact details is the guest's last request before the payment.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
     local response, message, code = command.run(tx, req)

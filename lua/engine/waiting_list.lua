@@ -305,6 +305,7 @@ end
 ---@param continues? boolean True to resume a round. Otherwise seats have become free or a customer has joined.
 ---@return table<string, Order>
 function M.serve(tx, event, continues)
+    if event.attributes.online_sale == "closed" then return {} end -- `open-event` serves the list again.
     local round, work = load_round(tx, event, continues), new_work()
     local key = round_key(event)
     local over, left = run_round(tx, event, round, work)
