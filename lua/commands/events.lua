@@ -16,6 +16,13 @@ local function zones() return require "engine.time_zone" end
 --- Returns the production of which the event is a date, or nil. Older nodes have no productions.
 local function production_of(tx, event) return helpers.productions and helpers.productions.of_event(tx, event) end
 
+--- Rejects an option that older nodes would not enforce, unless all nodes have been upgraded.
+local function need_level_3(tx, option)
+    if helpers.productions and tx.feature_level >= 3 then return end
+    deny { code = "CONFLICT", message = option .. " cannot be used while a node runs an older version",
+        hint = "upgrade all nodes" }
+end
+
 local function ruleset_names(tx)
     local names = {}
     for name in pairs(tx:rulesets()) do names[#names + 1] = name end
@@ -164,9 +171,13 @@ local function add_event(tx, req)
             hint = "change it with set-event" }
     end
     local chart, notes = chart_for(tx, req)
+    local attributes = attributes_of(req.attributes)
+    if req.draft then
+        need_level_3(tx, "--draft")
+        attributes = helpers.merge_text(attributes, '{"production_draft":true}')
+    end
     local event = tx:event_put {
-        id = req.id, chart = chart, open = true,
-        attributes = attributes_of(req.attributes),
+        id = req.id, chart = chart, open = not req.draft, attributes = attributes,
         ruleset = req.rules, currency = req.currency,
     }
     audit.record(tx, "date", "created", event.id)
@@ -239,16 +250,16 @@ local function set_event(tx, req)
     return req.event
 end
 
---- Implements `open-event`, which resumes the sale at the box office and online.
+--- Implements `open-event`, which starts or resumes the sale at the box office and online.
 local function open_event(tx, req)
     local event, attributes = req.event, req.event.attributes
     if attributes.production_draft and production_of(tx, event) then
         deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
             hint = ("set-production %s --status published"):format(attributes.production) }
     end
-    local closed_online = attributes.online_sale == "closed" and helpers.productions ~= nil
-    if event.status ~= "open" or closed_online then
-        local text = closed_online and merged(event, '{"online_sale":null}') or nil
+    local withheld = helpers.productions and (attributes.online_sale == "closed" or attributes.production_draft)
+    if event.status ~= "open" or withheld then
+        local text = withheld and merged(event, '{"online_sale":null,"production_draft":null}') or nil
         tx:event_set(event, { open = true, attributes = text })
         audit.record(tx, "date", "opened", event.id)
     end
@@ -258,10 +269,8 @@ end
 --- Implements `close-event`, which stops all sales, or with --online only the online sale.
 local function close_event(tx, req)
     local event = req.event
-    if req.online and not (helpers.productions and tx.feature_level >= 3) then
-        deny { code = "CONFLICT", message = "--online cannot be used while a node runs an older version",
-            hint = "upgrade all nodes" }
-    elseif req.online and event.attributes.online_sale ~= "closed" then
+    if req.online then need_level_3(tx, "--online") end
+    if req.online and event.attributes.online_sale ~= "closed" then
         tx:event_set(event, { attributes = merged(event, '{"online_sale":"closed"}') })
         audit.record(tx, "date", "closed", event.id, { online = true })
     elseif not req.online and event.status == "open" then
@@ -374,11 +383,12 @@ return {
             { "hall", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
             { "sheet", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
             { "columns", "string", meta = "ROLES", help = "with a plan, as for `add-chart`" },
+            { "draft", "bool", help = "keep the event closed, and visible only to operators, until `open-event`" },
         },
         errors = {
             BADARG = "The plan cannot be read, or an attribute or the currency is invalid.",
             NOTFOUND = "The chart or the ruleset does not exist.",
-            CONFLICT = "An event with this ID already exists.",
+            CONFLICT = "An event with this ID already exists, or `--draft` was given during an upgrade.",
         },
         run = add_event,
         again = function(tx, req) return tx:event(req.id) end,
@@ -413,10 +423,10 @@ return {
         since = "0.1.0", response = "Event",
         summary = "Open an event for sale",
         example = "open-event 1",
-        description = [[Resumes the sale of a closed event, at the box office and online. It has no effect on an event
-            that is already open.]],
+        description = [[Resumes the sale of a closed event, at the box office and online, or publishes an event that
+            was added with `--draft`. It has no effect on an event that is already open.]],
         args = { EVENT },
-        errors = { NOTFOUND = "The event does not exist.", CONFLICT = "The event belongs to a draft." },
+        errors = { NOTFOUND = "The event does not exist.", CONFLICT = "The event's production is a draft." },
         run = open_event,
         again = function(_, req) return req.event end,
     },

@@ -15,12 +15,18 @@ local BYTES_MAX = 512 * 1024 -- Every node keeps every picture in memory.
 local SIDE_PIXELS_MAX = 4096 -- A small file can describe a picture that exhausts the memory of a phone.
 local PART_BYTES = 30000 -- This fits in one entry even if JSON escapes every character of its base64 form.
 
+--- Returns the unsigned integer in the bytes from `high`, the most significant, to `low`, in either direction.
+local function number_at(bytes, high, low)
+    local number = 0
+    for at = high, low, high < low and 1 or -1 do number = number << 8 | bytes:byte(at) end
+    return number
+end
+
 --- Returns the width and height of a complete PNG file, or nil.
 local function png_size(bytes)
     if #bytes < 45 or bytes:sub(1, 16) ~= "\137PNG\r\n\26\n\0\0\0\rIHDR" then return nil end
     if not bytes:find("\0\0\0\0IEND\174B`\130", 34, true) then return nil end
-    local width, height = (">I4I4"):unpack(bytes, 17)
-    return width, height
+    return number_at(bytes, 17, 20), number_at(bytes, 21, 24)
 end
 
 --- The markers from 0xC0 to 0xCF start a JPEG frame, except for these.
@@ -31,29 +37,27 @@ local function jpeg_size(bytes)
     if bytes:sub(1, 2) ~= "\255\216" then return nil end
     local at = 3
     while at + 9 <= #bytes and bytes:byte(at) == 0xFF do
-        local marker, length, _, height, width = (">BI2BI2I2"):unpack(bytes, at + 1)
+        local marker = bytes:byte(at + 1)
         if marker & 0xF0 == 0xC0 and not NOT_A_FRAME[marker] then
             if not bytes:find("\255\217", at, true) then return nil end
-            return width, height
+            return number_at(bytes, at + 7, at + 8), number_at(bytes, at + 5, at + 6)
         end
-        at = at + (marker == 0xFF and 1 or 2 + length) -- A marker may be preceded by fill bytes.
+        at = at + (marker == 0xFF and 1 or 2 + number_at(bytes, at + 2, at + 3)) -- 0xFF is a fill byte.
     end
 end
 
 --- Returns the width and height of a complete WebP file, or nil.
 local function webp_size(bytes)
-    if #bytes < 30 then return nil end
-    local riff, length, webp, format = ("<c4I4c4c4"):unpack(bytes)
-    if riff ~= "RIFF" or webp ~= "WEBP" or length + 8 > #bytes then return nil end
+    if #bytes < 30 or bytes:sub(1, 4) ~= "RIFF" or bytes:sub(9, 12) ~= "WEBP" then return nil end
+    if number_at(bytes, 8, 5) + 8 > #bytes then return nil end
+    local format = bytes:sub(13, 16)
     if format == "VP8X" then
-        local width, height = ("<I3I3"):unpack(bytes, 25)
-        return width + 1, height + 1
+        return number_at(bytes, 27, 25) + 1, number_at(bytes, 30, 28) + 1
     elseif format == "VP8L" and bytes:byte(21) == 0x2F then
-        local bits = ("<I4"):unpack(bytes, 22)
+        local bits = number_at(bytes, 25, 22)
         return (bits & 0x3FFF) + 1, (bits >> 14 & 0x3FFF) + 1
     elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then
-        local width, height = ("<I2I2"):unpack(bytes, 27)
-        return width & 0x3FFF, height & 0x3FFF
+        return number_at(bytes, 28, 27) & 0x3FFF, number_at(bytes, 30, 29) & 0x3FFF
     end
 end
 

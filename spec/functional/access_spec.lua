@@ -8,7 +8,7 @@ local json = require "cjson"
 --- not listed, so every new command must be added here.
 local LEVEL = {
     public = [[events event seats prices help commands whoami permissions exit history complete complete-argument watch
-        seat-names
+        seat-names programme productions production
         get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
         my-orders explain wait unwait reserve-seat guest-forms
@@ -19,6 +19,7 @@ local LEVEL = {
         arrange-chart arrangement
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs audit
+        add-production set-production remove-production cancel-production add-dates
         set-price-list price-list price-lists remove-price-list preview-prices
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies

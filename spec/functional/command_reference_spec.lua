@@ -121,6 +121,14 @@ describe("the examples of commands", function()
     PREPARE["set-code"] = function() must("deploy-policy", "return policy { codes = {} }") end
     PREPARE["price-list"] = function() must("set-price-list", "evening", '{"currency":"EUR","prices":{"a":"1"}}') end
     PREPARE["remove-price-list"] = PREPARE["price-list"]
+    PREPARE["add-production"] = function() c:call(1, "remove-production", "hamlet") end
+    function PREPARE.production()
+        PREPARE["add-production"]()
+        must("add-production", "hamlet", "--title", "Hamlet", "--chart", "hall", "--currency", "GBP", "--zone", "UTC")
+    end
+    for _, name in ipairs { "set-production", "remove-production", "cancel-production", "add-dates" } do
+        PREPARE[name] = PREPARE.production
+    end
     PREPARE["remove-code"] = function()
         PREPARE["set-code"]()
         must("set-code", "SPRING", "access")

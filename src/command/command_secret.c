@@ -8,7 +8,7 @@
 
 #define QUALIFIER "usher:"
 
-static const char *const secret_options[] = { "--code", "--password" };
+static const char *const secret_options[] = { "--code", "--password", "--presale-code" };
 /* These commands take a code or a search text as a positional argument, so all of their values are
  * hidden. */
 static const char *const secret_commands[] = {

@@ -59,6 +59,7 @@ return {
     },
     command {
         name = "cancel-production", kind = "node", group = "events", access = "operator",
+        staff_role = "manager",
         since = "0.3.0", response = "ProductionCancelled",
         summary = "Call off the remaining dates of a production",
         example = "cancel-production hamlet",

@@ -1,0 +1,391 @@
+--- The commands that add, change and remove productions and add their dates.
+local audit = require "engine.audit"
+local code_data = require "engine.code_data"
+local date_patterns = require "engine.date_patterns"
+local pictures = require "engine.pictures"
+local price_lists = require "engine.price_lists"
+local productions = require "engine.productions"
+local programme = require "engine.programme"
+local queue = require "usher.queue"
+local time_zone = require "engine.time_zone"
+local waiting_list = require "engine.waiting_list"
+
+local ID_BYTES_MAX, TITLE_CHARACTERS_MAX, TEXT_CHARACTERS_MAX, CODE_BYTES_MAX = 60, 200, 4000, 40
+local MINUTES_MAX = 30 * 24 * 60
+
+local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
+
+-- ---- Reading the options ----------------------------------------------------------
+
+--- Returns text without surrounding spaces. Rejects it if it is too long, or matches the pattern `forbidden`.
+local function checked_text(option, text, characters_max, forbidden)
+    if (utf8.len(text) or math.huge) > characters_max or text:find(forbidden) then
+        reject("BADARG", ("--%s must be text of up to %d characters, without control characters"):format(option,
+            characters_max))
+    end
+    local first = text:find "%S"
+    return first and text:match("^.*%S", first) or ""
+end
+
+--- Returns a number of minutes, or nil for 0.
+local function checked_minutes(option, minutes)
+    if minutes < 0 or minutes > MINUTES_MAX then
+        reject("BADARG", ("--%s must be from 0 to %d minutes"):format(option, MINUTES_MAX))
+    end
+    return minutes > 0 and minutes or nil
+end
+
+--- Copies the options that describe the show and its venue to the production.
+local function read_details(req, production)
+    production.title = req.title and checked_text("title", req.title, TITLE_CHARACTERS_MAX, "%c") or production.title
+    production.chart = req.chart or production.chart
+    production.currency = req.currency and req.currency:upper() or production.currency
+    production.zone = req.zone or production.zone
+    production.price_list = req.price_list or production.price_list
+    if req.duration then production.duration = checked_minutes("duration", req.duration) end
+    for _, name in ipairs { "title", "chart", "currency", "zone" } do
+        if (production[name] or "") == "" then reject("BADARG", ("a production needs --%s"):format(name)) end
+    end
+    if not production.currency:find "^[A-Z][A-Z][A-Z]$" then
+        reject("BADARG", "--currency must be an ISO 4217 code, such as EUR")
+    end
+    if #production.price_list == 0 or #production.price_list > 128 then
+        reject("BADARG", "--price-list must be the ID of a price list")
+    end
+    local known, message, _, hint = time_zone.check(production.zone:sub(1, 100))
+    if not known then reject("BADARG", "--zone: " .. message, hint) end
+end
+
+--- Copies the options that schedule the online sale to the production. An empty value removes a setting.
+local function read_sale_dates(req, production)
+    for option, text in pairs { on_sale = req.on_sale, presale = req.presale } do
+        production[option .. "_at"] = text ~= ""
+            and date_patterns.time("--" .. option:gsub("_", "-"), text, production.zone) or nil
+    end
+    if req.presale == "" then production.presale_code = nil end
+    if req.presale_code then
+        local code = code_data.normalize(checked_text("presale-code", req.presale_code, CODE_BYTES_MAX, "%c"))
+        production.presale_code = code ~= "" and code or nil
+    end
+    if req.online_until then production.online_until = checked_minutes("online-until", req.online_until) end
+    if (production.presale_at == nil) ~= (production.presale_code == nil) then
+        reject("BADARG", "a presale needs both --presale and --presale-code")
+    elseif production.presale_at and production.presale_at >= (production.on_sale_at or math.mininteger) then
+        reject("BADARG", "a presale must start before the general sale", "give a later --on-sale")
+    end
+end
+
+--- Applies the request's options to the production, and stores its text and picture.
+local function read_options(tx, req, production)
+    read_details(req, production)
+    read_sale_dates(req, production)
+    if req.text then
+        productions.set_text(tx, production.id,
+            checked_text("text", req.text, TEXT_CHARACTERS_MAX, "[\0-\8\11\12\14-\31]"))
+    end
+    if req.picture then
+        if production.picture then pictures.delete(tx, production.picture) end
+        production.picture = req.picture ~= "" and pictures.store(tx, production.id, req.picture) or nil
+    end
+end
+
+-- ---- Adding and changing a production ---------------------------------------------
+
+--- Returns a new draft with the settings of the production `source`, or with the defaults if that is nil.
+local function new_draft(id, source)
+    source = source or { zone = time_zone.venue(), price_list = id }
+    return { id = id, status = "draft", dates_added = 0, title = source.title, chart = source.chart,
+        currency = source.currency, zone = source.zone, price_list = source.price_list, duration = source.duration,
+        online_until = source.online_until }
+end
+
+--- Implements `add-production`, which creates a draft, optionally as a copy.
+local function add_production(tx, req)
+    if #req.id > ID_BYTES_MAX or not req.id:find "^[A-Za-z0-9][A-Za-z0-9_-]*$" then
+        reject("BADARG", ("a production's ID has up to %d ASCII letters, digits, - and _"):format(ID_BYTES_MAX))
+    elseif tx.feature_level < 3 then
+        reject("CONFLICT", "productions cannot be used while a node runs an older version", "upgrade all nodes")
+    elseif productions.get(tx, req.id) then
+        reject("CONFLICT", ("production '%s' already exists"):format(req.id), "change it with set-production")
+    end
+    local source = req.from and programme.need(tx, req.from)
+    local production = new_draft(req.id, source)
+    local list = price_lists.get(tx, (req.price_list or production.price_list):sub(1, 128))
+    production.currency = list and list.currency or production.currency
+    if source then
+        req.text = req.text or productions.text(tx, source.id)
+        req.picture = req.picture or source.picture and pictures.data_url(tx, source.picture)
+    end
+    read_options(tx, req, production)
+    productions.save(tx, production)
+    audit.record(tx, "production", "created", production.id, { title = production.title })
+    return programme.describe(tx, production)
+end
+
+--- Rejects the request if one of the events has or had an order.
+local function need_no_orders(tx, events, hint)
+    for _, event in ipairs(events) do
+        if tx:orders { event = event, limit = 1 }[1] then
+            reject("CONFLICT", ("event '%s' of this production has orders"):format(event.id), hint)
+        end
+    end
+end
+
+--- Rejects a change that would affect sold tickets, or would put a production on sale without prices.
+local function check_change(tx, before, production, events)
+    for _, name in ipairs { "chart", "currency", "zone" } do
+        if production[name] ~= before[name] and before.status ~= "draft" and production.status ~= "draft" then
+            reject("CONFLICT", ("the %s of a published production cannot change"):format(name),
+                "return it to a draft with --status draft, or change single dates with set-event")
+        end
+    end
+    if production.status == "draft" and before.status ~= "draft" then
+        need_no_orders(tx, events, "stop the sale with close-event, or call it off with cancel-production")
+    elseif production.status ~= "draft"
+        and (before.status == "draft" or production.price_list ~= before.price_list) then
+        local problem = price_lists.problem(tx, production.price_list, production.chart, production.currency)
+        if problem then reject("CONFLICT", problem, "set the prices with set-price-list") end
+    end
+end
+
+--- Gives a date another seating chart. Rejects the request if a blocked seat would be lost.
+local function change_chart(tx, event, chart)
+    local changes = event.chart ~= chart and tx:event_rechart(event, chart)
+    if changes and changes.lost[1] then
+        reject("CONFLICT", ("the new chart has no seat for %s of event '%s'"):format(changes.lost[1].seat, event.id),
+            "unblock it first")
+    end
+end
+
+--- Passes the changes of a production on to one of its dates. A new zone keeps the date's local time.
+local function update_date(tx, event, before, production)
+    local attributes, changes = event.attributes, {}
+    local unchanged = json.encode(attributes)
+    for _, name in ipairs { "title", "duration" } do
+        if production[name] ~= before[name] then attributes[name] = production[name] end
+    end
+    if production.zone ~= before.zone then
+        local wall = time_zone.format(event.time_zone or before.zone, event.starts_at):sub(1, 19)
+        attributes.zone = production.zone
+        attributes.start = time_zone.format(production.zone, date_patterns.time("--zone", wall, production.zone))
+    end
+    if production.status ~= before.status then
+        attributes.production_draft = production.status == "draft" or nil
+        changes.open = production.status ~= "draft" and attributes.cancelled ~= true
+    end
+    if production.chart ~= before.chart then change_chart(tx, event, production.chart) end
+    if production.currency ~= before.currency then changes.currency = production.currency end
+    if json.encode(attributes) ~= unchanged then changes.attributes = json.encode(attributes) end
+    if next(changes) then tx:event_set(event, changes) end
+end
+
+local AUDITED = { "title", "status", "chart", "currency", "zone", "price_list", "duration", "on_sale_at", "presale_at",
+    "online_until" }
+
+--- Records what has changed in the audit trail, without the values of the text, the picture and the secret code.
+local function record_changes(tx, before, production, has_new_text)
+    local details = { text = has_new_text or nil, picture = production.picture ~= before.picture or nil,
+        presale_code = production.presale_code ~= before.presale_code or nil }
+    for _, name in ipairs(AUDITED) do
+        if production[name] ~= before[name] then details[name] = { from = before[name], to = production[name] } end
+    end
+    local published = before.status == "draft" and production.status ~= "draft"
+    if next(details) then audit.record(tx, "production", published and "published" or "changed", before.id, details) end
+end
+
+--- Implements `set-production`, which changes a production and all of its dates.
+local function set_production(tx, req)
+    local before, production = programme.need(tx, req.id), programme.need(tx, req.id)
+    local events, text = productions.events(tx, req.id), productions.text(tx, req.id)
+    production.status = req.status or production.status
+    read_options(tx, req, production)
+    check_change(tx, before, production, events)
+    for _, event in ipairs(events) do update_date(tx, event, before, production) end
+    if production.picture then pictures.set_public(tx, production.picture, production.status ~= "draft") end
+    productions.save(tx, production)
+    record_changes(tx, before, production, productions.text(tx, req.id) ~= text)
+    return programme.describe(tx, production)
+end
+
+--- Implements `remove-production`, which deletes a production that has sold nothing, with its dates.
+local function remove_production(tx, req)
+    local production, events = programme.need(tx, req.id), productions.events(tx, req.id)
+    need_no_orders(tx, events, "call it off with cancel-production")
+    for _, event in ipairs(events) do
+        if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then
+            reject("CONFLICT", ("event '%s' has a long waiting list"):format(event.id), "remove-event " .. event.id)
+        end
+        productions.link(tx, production, event.id, nil)
+        tx:event_remove(event)
+    end
+    if production.picture then pictures.delete(tx, production.picture) end
+    productions.delete(tx, production)
+    audit.record(tx, "production", "removed", production.id, { title = production.title })
+    return { production = production.id, removed = true }
+end
+
+-- ---- Dates ------------------------------------------------------------------------
+
+--- Creates the event for one new date, under the next ID that is not in use.
+local function create_date(tx, production, start)
+    local id
+    repeat
+        production.dates_added = production.dates_added + 1
+        id = ("%s-%d"):format(production.id, production.dates_added)
+    until not tx:event(id)
+    local is_draft = production.status == "draft"
+    productions.link(tx, production, id, true)
+    return tx:event_put { id = id, chart = production.chart, open = not is_draft, currency = production.currency,
+        ruleset = price_lists.RULESET,
+        attributes = json.encode { production = production.id, title = production.title, zone = production.zone,
+            start = time_zone.format(production.zone, start), duration = production.duration,
+            production_draft = is_draft or nil } }
+end
+
+--- Returns the response of `add-dates` for these events.
+local function added_dates(tx, id, events)
+    local describe, dates = programme.date_describer(tx), json.list {}
+    for i, event in ipairs(events) do dates[i] = describe(event) end
+    return { production = id, dates = dates }
+end
+
+--- Implements `add-dates`, which creates all of the given dates or none.
+local function add_dates(tx, req)
+    local production, existing = programme.need(tx, req.id), productions.events(tx, req.id)
+    local taken, events = {}, {}
+    for _, event in ipairs(existing) do
+        if event.attributes.cancelled ~= true then taken[event.starts_at or 0] = true end
+    end
+    for i, start in ipairs(date_patterns.starts(req, production.zone, productions.DATES_MAX - #existing)) do
+        local shown = time_zone.format(production.zone, start):sub(1, 16):gsub("T", " ")
+        if start <= tx.now then reject("BADARG", ("%s is in the past"):format(shown)) end
+        if taken[start] then reject("CONFLICT", ("the production would have %s twice"):format(shown)) end
+        events[i], taken[start] = create_date(tx, production, start), true
+    end
+    productions.save(tx, production)
+    audit.record(tx, "date", "created", production.id,
+        { count = #events, first = events[1].attributes.start, last = events[#events].attributes.start })
+    return added_dates(tx, production.id, events)
+end
+
+--- Rebuilds the response of `add-dates` for a repeated request.
+local function repeat_add_dates(tx, req)
+    local production, wanted, events = programme.need(tx, req.id), {}, {}
+    for _, start in ipairs(date_patterns.starts(req, production.zone, productions.DATES_MAX)) do
+        wanted[start] = true
+    end
+    for _, event in ipairs(productions.events(tx, req.id)) do
+        if wanted[event.starts_at] and event.attributes.cancelled ~= true then events[#events + 1] = event end
+    end
+    return added_dates(tx, production.id, events)
+end
+
+local function describe_again(tx, req) return programme.describe(tx, programme.need(tx, req.id)) end
+
+local ID = { "id", "string", help = "the production's ID" }
+
+--- Returns the options that `add-production` and `set-production` share, followed by `last`.
+local function options_and(last)
+    return {
+        { "title", "string", help = "the title, up to 200 characters" },
+        { "text", "string", help = "the description, as plain text of up to 4,000 characters" },
+        { "picture", "string", meta = "@FILE|URL",
+            help = "a PNG, JPEG or WebP file of up to 512 KiB, or its data: URL; empty for none" },
+        { "chart", "chart", meta = "C", help = "the seating chart's ID" },
+        { "price-list", "string", meta = "ID", help = "the price list's ID; defaults to the production's ID" },
+        { "currency", "string", meta = "C", help = "an ISO 4217 code; defaults to the price list's currency" },
+        { "zone", "string", meta = "Z", help = "the time zone of all local times; defaults to `web.shop.time_zone`" },
+        { "duration", "int", meta = "MINUTES", help = "the length of a performance; 0 for the default of three hours" },
+        { "on-sale", "string", meta = "TIME", help = "when the online sale starts; empty for no delay" },
+        { "presale", "string", meta = "TIME", help = "when the sale starts for buyers with the code; empty for none" },
+        { "presale-code", "string", meta = "CODE", help = "the code for the presale; case does not matter" },
+        { "online-until", "int", meta = "MINUTES",
+            help = "how long before a date its online sale ends; defaults to 0" },
+        last,
+    }
+end
+
+local TOOBIG = "The picture is larger than 512 KiB, or than 4,096 pixels on one side."
+
+return {
+    command {
+        name = "add-production", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Production",
+        summary = "Add a production as a draft, or copy one",
+        example = "add-production hamlet --title Hamlet --chart hall --currency GBP --zone Europe/London",
+        description = [[Creates a production, which only operators can see until `set-production --status published`
+            publishes it. It needs a title, a chart, a currency and a time zone. Add its dates with `add-dates`.
+
+            A copy shares the original's price list, and has neither its dates nor its sale dates.]],
+        args = { { "id", "string", help = "the new production's ID: ASCII letters, digits, - and _" } },
+        options = options_and { "from", "string", meta = "ID", help = "copy this production" },
+        errors = {
+            BADARG = "The ID or an option is invalid, or a required option is missing.",
+            NOTFOUND = "The chart or the production to copy does not exist.",
+            CONFLICT = "The production already exists, or a node runs a version before 0.3.0.",
+            TOOBIG = TOOBIG,
+        },
+        run = add_production,
+        again = describe_again,
+    },
+    command {
+        name = "set-production", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "Production",
+        summary = "Change or publish a production",
+        example = "set-production hamlet --title 'Hamlet, Prince of Denmark' --on-sale '2027-01-15 10:00'",
+        description = [[Changes the given settings of a production and of all its dates. Publishing needs a price for
+            every category of the chart. A production can return to a draft as long as it has no orders, and only a
+            draft can change its chart, currency or time zone.]],
+        args = { ID },
+        options = options_and { "status", "one_of", choices = { "draft", "published" },
+            help = "whether the public can see the production" },
+        errors = {
+            BADARG = "An option is invalid.",
+            NOTFOUND = "The production or the chart does not exist.",
+            CONFLICT = "Prices are missing, or the change is impossible once it is published or has orders.",
+            TOOBIG = TOOBIG,
+        },
+        run = set_production,
+        again = describe_again,
+    },
+    command {
+        name = "remove-production", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "ProductionRemoved",
+        summary = "Remove a production that has no orders",
+        example = "remove-production hamlet",
+        description = [[Deletes a production with its dates and its picture. Its price list is kept.]],
+        args = { ID },
+        errors = { NOTFOUND = "The production does not exist.", CONFLICT = "One of its dates has an order." },
+        run = remove_production,
+        again = function(_, req) return { production = req.id, removed = true } end,
+    },
+    command {
+        name = "add-dates", group = "events", kind = "transaction", access = "operator",
+        since = "0.3.0", response = "DatesAdded",
+        summary = "Add dates to a production, from a list or a weekly pattern",
+        example = "add-dates hamlet --from 2099-03-03 --to 2099-03-14 --days tue-sat --times 19:30",
+        description = [[Creates an event for each date, or none if one of them is rejected. Times are local times in the
+            production's time zone, so 19:30 stays 19:30 when the clocks change. A time that the clocks skip is
+            rejected, and one that occurs twice means its first occurrence. `--dry-run` shows the dates.
+
+            The events get the IDs `ID-1`, `ID-2` and so on. Move one with `set-event --merge`, and cancel one with
+            `cancel-event`.]],
+        args = { ID,
+            { "dates", "string", many = true, optional = true, meta = "TIME", help = "such as '2027-03-05 19:30'" } },
+        options = {
+            { "from", "string", meta = "DAY", help = "the first day of the pattern, such as 2027-03-02" },
+            { "to", "string", meta = "DAY", help = "the last day of the pattern" },
+            { "days", "string", many = true, help = "the weekdays, such as tue,thu-sat; defaults to every day" },
+            { "times", "string", many = true, help = "the times of day, such as 14:30,19:30" },
+            { "except", "string", many = true, meta = "DAY", help = "days to leave out" },
+        },
+        errors = {
+            BADARG = "A date is invalid, does not exist or is in the past, or the pattern has no dates.",
+            NOTFOUND = "The production does not exist.",
+            CONFLICT = "The production would have the same date twice.",
+            LIMIT = "The production would have more than 500 dates.",
+        },
+        run = add_dates,
+        again = repeat_add_dates,
+    },
+}

@@ -1,0 +1,212 @@
+--- The commands that show what is on: programme, productions and production.
+local calendar = require "engine.calendar"
+local date_patterns = require "engine.date_patterns"
+local pictures = require "engine.pictures"
+local productions = require "engine.productions"
+local programme = require "engine.programme"
+local sale_dates = require "engine.sale_dates"
+local staff = require "engine.staff"
+
+local DAY_MS = 86400000 -- No time zone is further than this from UTC.
+local LIMIT_MAX, MONTHS_MAX, EVENTS_PER_READ = 200, 60, 25
+local USED_MAX = 50 -- A page ends early once this percentage of the transaction's budget is used.
+
+local function check_limit(req)
+    if req.limit < 1 or req.limit > LIMIT_MAX then
+        deny { code = "BADARG", message = ("--limit must be from 1 to %d"):format(LIMIT_MAX) }
+    end
+end
+
+--- Returns the local date of an event's start in days since 1970, or nil if it has no start.
+local function local_day(event)
+    local start = event.starts_at
+    return start and (start + (event.utc_offset_ms or 0)) // DAY_MS
+end
+
+--- Returns the first and last day that --day or --month selects, or nil without them.
+local function selected_days(req)
+    if req.day and req.month then deny { code = "BADARG", message = "--day and --month cannot be combined" } end
+    if req.day then return date_patterns.day("--day", req.day), date_patterns.day("--day", req.day) end
+    if not req.month then return nil end
+    local seconds = #req.month == 7 and calendar.parse(req.month .. "-01")
+    if not seconds then deny { code = "BADARG", message = "--month: expected a month such as 2027-03" } end
+    local year, month = calendar.date(seconds // 86400)
+    return seconds // 86400, calendar.days(year, month + 1, 0)
+end
+
+--- Returns whether the programme shows an event. The public sees a closed event only if it belongs to a production.
+local function is_listed(tx, event)
+    return event.status == "open" or sale_dates.is_box_office(tx.user) or productions.of_event(tx, event) ~= nil
+end
+
+--- Iterates over all events in the order of their start. `filter` is as for tx:events_by_start.
+local function each_event(tx, filter)
+    local page, at = {}, 0
+    filter.limit = EVENTS_PER_READ
+    return function()
+        if at == #page then
+            filter.after = page[at] or filter.after
+            page, at = tx:events_by_start(filter), 0
+        end
+        at = at + 1
+        return page[at]
+    end
+end
+
+--- Iterates over the dates of one production like each_event.
+local function each_date(events, filter)
+    local at = 0
+    for i, event in ipairs(events) do
+        if event == filter.after then at = i end
+    end
+    return function()
+        repeat
+            at = at + 1
+        until not (events[at] and filter.ends_after) or (productions.ends_at(events[at]) or 0) > filter.ends_after
+        return events[at]
+    end
+end
+
+--- Returns the months in which the iterators from `iterate(filter)` have listed events, as text such as "2027-03".
+local function months_of(tx, iterate, ends_after, can_seek)
+    local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
+    local event = next_event()
+    while event and event.starts_at and #months < MONTHS_MAX and tx:used() < USED_MAX + 20 do
+        local year, month = calendar.date(local_day(event))
+        local name = ("%04d-%02d"):format(year, month)
+        if not seen[name] and is_listed(tx, event) then
+            months[#months + 1], seen[name] = name, true
+            local next_month = (calendar.days(year, month + 1, 1) - 1) * DAY_MS
+            if can_seek and next_month > event.starts_at then
+                next_event = iterate { ends_after = ends_after, from = next_month }
+            end
+        end
+        event = next_event()
+    end
+    table.sort(months)
+    return months
+end
+
+--- Implements `programme`, which returns one page of dates and the months that have dates.
+local function list_dates(tx, req)
+    local describe = programme.date_describer(tx)
+    if req.event then return { dates = json.list { describe(req.event) }, months = json.list {} } end
+    check_limit(req)
+    if req.past and not sale_dates.is_box_office(tx.user) then
+        deny { code = "NOPERM", message = "--past needs access `operator`" }
+    end
+    local own_dates = req.production and productions.events(tx, programme.need(tx, req.production).id)
+    local function iterate(filter) return own_dates and each_date(own_dates, filter) or each_event(tx, filter) end
+    local first, last = selected_days(req)
+    local ends_after, dates, previous = not req.past and tx.now or nil, json.list {}, nil
+    local response = { dates = dates }
+    for event in iterate { from = first and (first - 1) * DAY_MS, after = req.after, ends_after = ends_after } do
+        local day = first and (local_day(event) or math.maxinteger)
+        if day and day > last + 2 then break end
+        local wanted = (not day or day >= first and day <= last) and is_listed(tx, event)
+        if wanted and #dates == req.limit or previous and tx:used() >= USED_MAX then
+            response.after = previous.id
+            break
+        end
+        if wanted then dates[#dates + 1] = describe(event) end
+        previous = event
+    end
+    response.months = months_of(tx, iterate, ends_after, not own_dates)
+    return response
+end
+
+--- Implements `productions`, which returns one page of productions.
+local function list_productions(tx, req)
+    check_limit(req)
+    local is_staff = sale_dates.is_box_office(tx.user)
+    local response = { productions = json.list {}, latest = is_staff and productions.latest(tx) or nil }
+    local list, last_listed = response.productions, nil
+    for production, cursor in productions.each(tx, req.past, req.after) do
+        if programme.may_see(tx, production) and (is_staff or productions.has_dates(production)) then
+            if #list == req.limit or last_listed and tx:used() >= USED_MAX then
+                response.after = last_listed
+                break
+            end
+            list[#list + 1], last_listed = programme.describe(tx, production), cursor
+        end
+    end
+    return response
+end
+
+--- Implements `production`, which describes one production.
+local function show_production(tx, req)
+    local production = programme.need(tx, req.id)
+    local response = programme.describe(tx, production)
+    if req.picture_data then
+        staff.require_role(tx, "cashier", "--picture-data")
+        response.picture_data = production.picture and pictures.data_url(tx, production.picture)
+    end
+    if sale_dates.is_box_office(tx.user) then
+        response.upcoming = json.list {}
+        for _, event in ipairs(productions.events(tx, production.id)) do
+            if (event.starts_at or math.maxinteger) > tx.now then table.insert(response.upcoming, event.id) end
+        end
+    end
+    return response
+end
+
+return {
+    command {
+        name = "programme", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "Programme",
+        summary = "List the upcoming dates with their prices and availability",
+        example = "programme --limit 20",
+        description = [[Lists the events that are not over, in the order of their start, with the state of their online
+            sale. Events without a start come last. Days and months are those of each event's time zone.
+
+            Only operators see drafts, and closed events that belong to no production.]],
+        options = {
+            { "month", "string", meta = "YYYY-MM", help = "only dates in this month" },
+            { "day", "string", meta = "YYYY-MM-DD", help = "only dates on this day" },
+            { "production", "string", meta = "ID", help = "only the dates of this production" },
+            { "event", "event", meta = "EVENT", help = "only this event, even if it is over or closed" },
+            { "past", "bool", help = "include events that are over; needs operator access" },
+            { "after", "event", meta = "EVENT", help = "the `after` of the previous page" },
+            { "limit", "int", default = 50, help = "the number of dates on a page, up to 200" },
+        },
+        errors = {
+            BADARG = "The month, the day or the limit is invalid.",
+            NOTFOUND = "The production or the event does not exist.",
+            NOPERM = "A user below the operator level gave `--past`.",
+        },
+        guest = { args = { "month", "day", "production", "event", "after", "limit", "min-index" }, access = "public" },
+        run = list_dates,
+    },
+    command {
+        name = "productions", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "Productions",
+        summary = "List the productions",
+        example = "productions",
+        description = [[Lists the productions that have not ended, in the order of their last dates. Only operators see
+            drafts, and productions without dates.]],
+        options = {
+            { "past", "bool", help = "list the productions that have ended instead, the most recent first" },
+            { "after", "string", meta = "CURSOR", help = "the `after` of the previous page" },
+            { "limit", "int", default = 24, help = "the number of productions on a page, up to 200" },
+        },
+        errors = { BADARG = "The limit is invalid." },
+        guest = { args = { "after", "limit", "min-index" }, access = "public" },
+        run = list_productions,
+    },
+    command {
+        name = "production", group = "events", kind = "transaction", access = "public", read = "local",
+        since = "0.3.0", response = "Production",
+        summary = "Show a production",
+        example = "production hamlet",
+        description = [[Returns one production. `programme --production` lists its dates. Only operators see a draft
+            and the presale code.]],
+        args = { { "id", "string", help = "the production's ID" } },
+        options = { { "picture-data", "bool", help = "include the picture as a data: URL; needs operator access" } },
+        errors = {
+            NOTFOUND = "The production does not exist.",
+            NOPERM = "A user below the operator level gave `--picture-data`.",
+        },
+        guest = { args = { "id", "min-index" }, access = "public" },
+        run = show_production,
+    },
+}
