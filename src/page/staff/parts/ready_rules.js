@@ -3,13 +3,13 @@ import { h } from "../../shared/dom.js";
 
 /** The label and the Lua source of each rule. @type {[string, string][]} */
 export const COMMON_RULES = [
-    ["Limit each customer to 6 seats", "rules.max_per_customer(6)"],
-    ["Prevent single empty seats", "rules.no_orphans { aisles = true }"],
-    ["Require adjacent seats", "rules.adjacent {}"],
+    ["Limit each customer to 6 seats", "rules.online(rules.max_per_customer(6))"],
+    ["Prevent single empty seats", "rules.online(rules.no_orphans { aisles = true })"],
+    ["Require adjacent seats", "rules.online(rules.adjacent {})"],
     ["Limit student tickets to 20", "rules.quota { student = 20 }"],
-    ["End sales 30 minutes before the start", "rules.window { to = \"-30m\" }"],
+    ["End sales 30 minutes before the start", "rules.online(rules.window { to = \"-30m\" })"],
     ["Limit sales to 90% of capacity", "rules.occupancy { percent = 90 }"],
-    ["Sell whole tables only", "rules.whole_tables {}"],
+    ["Sell whole tables only", "rules.online(rules.whole_tables {})"],
 ];
 
 /** Returns the policy source with a rule inserted at the start of its `rules` list, which is created if necessary. Returns null

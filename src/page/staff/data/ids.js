@@ -1,0 +1,25 @@
+/* Derives the IDs of new events, charts and productions from their names. */
+import { Problem } from "../../shared/api.js";
+import { runCommand } from "./ask.js";
+
+/** Converts a title to an ID. For example, "Hamlet, the film!" becomes "hamlet-the-film". The result may be empty.
+ * @param {string} title */
+export const idOf = (title) => title.toLowerCase().normalize("NFKD").replace(/\p{M}/gu, "").replaceAll("ß", "ss")
+    .replace(/[^a-z0-9]+/g, "-").slice(0, 40).replace(/^-+|-+$/g, "");
+
+/** Returns whether a command finds something. @param {string} command @param {Record<string, string>} values */
+export function exists(command, values) {
+    return runCommand(command, values).then(() => true, (error) => {
+        if (error instanceof Problem && error.code === "NOTFOUND") return false;
+        throw error;
+    });
+}
+
+/** Returns `base`, or `base` with a number, so that the ID is not in use. Beyond 8, the number grows quickly, so that a common
+ * name needs few requests. @param {string} base @param {(id: string) => Promise<boolean>} isUsed */
+export async function unusedId(base, isUsed) {
+    for (let n = 1; ; n = n < 8 ? n + 1 : n * 2 + Math.floor(Math.random() * n)) {
+        const id = n === 1 ? base : `${base}_${n}`;
+        if (!await isUsed(id)) return id;
+    }
+}

@@ -1,0 +1,30 @@
+/* The note that marks an event as a draft, with the way to publish it. */
+import { h } from "../../shared/dom.js";
+import { can } from "../data/access.js";
+import { runCommand } from "../data/ask.js";
+import { useWords } from "./assets.js";
+import { staffUrl } from "./go.js";
+import { confirmDialog, runAction } from "./problem.js";
+
+const t = useWords("plans");
+
+/** Publishes a single event and reloads the page. If its tickets would be free, the user must confirm that.
+ * @param {string} event */
+async function publish(event) {
+    /** @type {{ prices: { price: number }[] }} */
+    const { prices } = await runCommand("prices", { event });
+    const isFree = prices.every(({ price }) => price === 0);
+    if (isFree && !await confirmDialog(t("free-question"), t("publish"), { text: h("p", null, t("no-prices")) })) return;
+    await runCommand("open-event", { event });
+    location.reload();
+}
+
+/** Returns the note for a draft, or null for any other event. @param {import("../data/ask.js").Event} event */
+export function draftNote({ event, attributes }) {
+    if (attributes.production_draft !== true) return null;
+    const errorSlot = h("span"), button = h("button", null, t("publish"));
+    button.onclick = () => runAction(button, errorSlot, () => publish(event));
+    const action = typeof attributes.production === "string"
+        ? h("a", { href: staffUrl("productions", attributes.production) }, t("to-production")) : button;
+    return h("div", { class: "note line" }, t("is-draft"), can("open-event") && action, errorSlot);
+}

@@ -1,0 +1,193 @@
+/* The form fields that choose an existing seating chart or import a new plan. A preview shows how the node interpreted the plan
+ * before anything is saved. */
+import { fill, h } from "../../shared/dom.js";
+import { createSeatMap } from "../../shared/seat_map.js";
+import { dryRun } from "../data/ask.js";
+import { fetchLayout, layoutOf } from "../data/layout.js";
+import { useWords } from "./assets.js";
+import { staffUrl } from "./go.js";
+import { errorBox } from "./problem.js";
+
+/** @typedef {import("../../shared/map/house.js").Layout} Layout */
+
+const t = useWords("plans");
+
+const PREVIEW_DELAY_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
+/** The limit for workbooks is lower, because base64 encoding makes them a third larger. */
+const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
+const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
+
+/** Reads a text file in any encoding that spreadsheets commonly export: UTF-16, UTF-8 or Windows-1252.
+ * @param {File} file */
+async function readText(file) {
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    const utf16 = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff
+        ? "utf-16be" : null;
+    if (utf16) return new TextDecoder(utf16).decode(bytes);
+    try {
+        return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    } catch {
+        return new TextDecoder("windows-1252").decode(bytes);
+    }
+}
+
+/** Returns whether a file is a ZIP archive (.xlsx, .ods) or an old .xls workbook. @param {File} file */
+async function isWorkbook(file) {
+    const start = new Uint8Array(await file.slice(0, 4).arrayBuffer()).join();
+    return start === "80,75,3,4" || start === "208,207,17,224";
+}
+
+/** Returns a file as a base64 data: URL, which is how the node accepts binary files.
+ * @param {Blob} file @returns {Promise<string>} */
+export function dataUrlOf(file) {
+    return new Promise((resolve, reject) => {
+        const reader = new FileReader();
+        reader.onload = () => resolve(String(reader.result));
+        reader.onerror = () => reject(reader.error);
+        reader.readAsDataURL(file);
+    });
+}
+
+/** Returns the price categories of a layout. @param {Layout} layout */
+const categoriesOf = (layout) => [...new Set([...layout.rows.flatMap((row) => row.seats.map((seat) => seat.category)),
+    ...layout.areas.map((area) => area.category)])];
+
+/** Creates the preview pane, which shows either a message or a seat map with its totals and import notes. */
+export function planPreview() {
+    const element = h("section", { class: "preview", "aria-label": t("preview"), "aria-live": "polite" });
+    /** @type {ReturnType<typeof createSeatMap>|null} */
+    let map = null;
+    const clear = () => {
+        map?.destroy();
+        map = null;
+    };
+    return { element, clear,
+        /** @param {...import("../../shared/dom.js").Child} content */
+        showMessage(...content) {
+            clear();
+            fill(element, content);
+        },
+        /** @param {Layout} layout @param {string[]} [notes] */
+        show(layout, notes = []) {
+            clear();
+            const seats = layout.rows.reduce((sum, row) => sum + row.seats.length, 0);
+            const categories = categoriesOf(layout);
+            map = createSeatMap({ layout, taken: {}, categories, name: t("preview-map"),
+                canSelect: () => false, onSelect() {},
+                describe: (seat) => [seat.label, seat.row.section, seat.category].join(", ").replaceAll("_", " ") });
+            fill(element, h("p", null, h("strong", null, t("seats", { count: seats })),
+                ` ${t("in-rows", { count: layout.rows.length })}`,
+                layout.areas.length > 0 && `, ${t("areas", { count: layout.areas.length })}`,
+                categories.length > 1 && `; ${t("categories", { names: categories.join(", ") })}`),
+            notes.length > 0 && h("ul", { class: "note" }, notes.map((note) => h("li", null, note))),
+                h("div", { class: "map-place" }, map.element));
+        } };
+}
+
+/** The form fields that choose an existing chart or import a new seating plan. They keep the preview up to date. */
+export class PlanPicker {
+    #text = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE, "aria-describedby": "plan-help" });
+    #file = h("input", { type: "file", id: "file", accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,text/*,application/json" });
+    #hall = h("input", { id: "plan-hall", autocomplete: "off" });
+    #sheet = h("input", { id: "plan-sheet", autocomplete: "off" });
+    #columns = h("input", { id: "plan-columns", autocomplete: "off", placeholder: "row=Line,seat=3" });
+    #optionFields = h("details", null, h("summary", null, t("options")), h("label", null, t("hall"), this.#hall),
+        h("label", null, t("sheet"), this.#sheet), h("label", null, t("columns"), this.#columns));
+    #importFields = h("div", { class: "stack" }, h("label", null, t("upload"), this.#file),
+        h("label", null, t("type"), this.#text), h("p", { class: "small soft", id: "plan-help" }, t("formats")),
+        this.#optionFields);
+    /** The uploaded workbook as a data: URL. Typing a plan discards it. */
+    #workbook = "";
+    #timer = 0;
+    /** Counts preview requests, so that the response to an outdated one can be ignored. */
+    #latestRequest = 0;
+    #arrangeLink = h("a", { hidden: true }, t("arrange"));
+    /** Called with the chosen chart's ID, if it exists already, and its categories, whenever a plan has been drawn.
+     * @type {(plan: { chart?: string, categories: string[] }) => void} */
+    onPlan = () => {};
+    #chart;
+    #pane;
+
+    /** @param {{ chart: string, seats: number }[]} charts @param {ReturnType<typeof planPreview>} pane
+     * @param {string|null} [chosen] The ID of the chart that is selected at first. */
+    constructor(charts, pane, chosen) {
+        this.#pane = pane;
+        this.#chart = h("select", { id: "chart" }, h("option", { value: "" }, t("new")),
+            charts.map(({ chart, seats }) => h("option", { value: chart }, `${chart} (${t("seats", { count: seats })})`)));
+        this.elements = [h("label", null, t("chart"), this.#chart), this.#arrangeLink, this.#importFields];
+        if (charts.some(({ chart }) => chart === chosen)) this.#chart.value = chosen ?? "";
+        this.#text.oninput = () => {
+            if (this.#workbook) this.#file.value = this.#workbook = "";
+            this.#schedulePreview();
+        };
+        this.#hall.oninput = this.#sheet.oninput = this.#columns.oninput = () => this.#schedulePreview();
+        this.#chart.onchange = () => void this.updatePreview();
+        this.#file.onchange = () => this.#loadFile();
+    }
+
+    /** Returns the chosen chart's ID, which is empty for a new plan. */
+    chartId() { return this.#chart.value; }
+
+    /** Selects a chart that has just been stored from the new plan. @param {string} chart */
+    selectStored(chart) {
+        this.#chart.append(h("option", { value: chart }, chart));
+        this.#chart.value = chart;
+        this.#importFields.hidden = true;
+    }
+
+    /** Returns the chosen chart's ID, the uploaded workbook or the typed plan. It is empty if there is none. */
+    source() { return this.#chart.value || this.#workbook || this.#text.value; }
+
+    /** Returns the import options as command arguments. They do not apply to an existing chart. */
+    importOptions() {
+        return this.#chart.value ? {} : { hall: this.#hall.value.trim() || undefined,
+            sheet: this.#sheet.value.trim() || undefined, columns: this.#columns.value.trim() || undefined };
+    }
+
+    /** Draws the chosen plan. The node parses a new plan in a dry run, and any error is shown instead of the map. */
+    async updatePreview() {
+        const request = ++this.#latestRequest, chart = this.#chart.value;
+        this.#importFields.hidden = chart !== "";
+        this.#arrangeLink.hidden = true;
+        if (!this.source().trim()) {
+            this.#pane.showMessage(h("p", { class: "soft" }, t("no-preview")));
+            return;
+        }
+        try {
+            /** @type {{ plan?: any, notes?: string[] }} */
+            const parsed = chart ? {} : await dryRun("add-chart", { id: `preview-${Date.now()}`, plan: this.source(),
+                full: true, ...this.importOptions() });
+            const layout = chart ? await fetchLayout(chart) : layoutOf(parsed.plan);
+            if (request !== this.#latestRequest) return;
+            this.#pane.show(layout, parsed.notes);
+            this.#arrangeLink.href = staffUrl("charts", chart, "arrange");
+            this.#arrangeLink.hidden = !chart || new Set(layout.rows.map((row) => row.section)).size < 2;
+            this.onPlan({ chart: chart || undefined, categories: categoriesOf(layout) });
+        } catch (error) {
+            if (request !== this.#latestRequest) return;
+            this.#pane.showMessage(errorBox(error));
+            this.#optionFields.open = true;
+        }
+    }
+
+    /** Updates the preview once the user has stopped typing. */
+    #schedulePreview() {
+        clearTimeout(this.#timer);
+        this.#timer = setTimeout(() => this.updatePreview(), PREVIEW_DELAY_MS);
+    }
+
+    /** Reads the uploaded file and previews it. A text file is copied into the text field, where it can be edited. */
+    async #loadFile() {
+        const file = this.#file.files?.[0];
+        if (!file) return;
+        const binary = await isWorkbook(file), limit = binary ? WORKBOOK_BYTES_MAX : FILE_BYTES_MAX;
+        if (file.size > limit) {
+            this.#pane.showMessage(h("p", { class: "note bad", role: "alert" }, t("too-large", { size: limit >> 20 })));
+            return;
+        }
+        this.#workbook = binary ? await dataUrlOf(file) : "";
+        this.#text.value = binary ? "" : await readText(file);
+        this.#hall.value = this.#sheet.value = this.#columns.value = "";
+        await this.updatePreview();
+    }
+}

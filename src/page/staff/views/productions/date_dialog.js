@@ -1,0 +1,78 @@
+/* The dialog that moves, closes, cancels or removes one date of a production, and the confirmation of a cancellation. */
+import { h } from "../../../shared/dom.js";
+import { runCommand } from "../../data/ask.js";
+import { useWords } from "../../parts/assets.js";
+import { confirmDialog, runAction } from "../../parts/problem.js";
+import { field, formatLocal } from "./parts.js";
+
+/** @typedef {import("./parts.js").ProgrammeDate} ProgrammeDate */
+
+const t = useWords("productions");
+
+/** Returns the local start of a date as the value of a datetime-local input. @param {ProgrammeDate} date */
+export const localStartOf = (date) => new Date(date.starts_at + date.utc_offset_ms).toISOString().slice(0, 16);
+
+/** Runs a cancellation once the user has confirmed it. Resolves to a summary of the result, or to undefined if the user declines.
+ * @param {string} question @param {string} verb @param {string} command @param {Record<string, string>} values */
+export async function cancelAfterConfirmation(question, verb, command, values) {
+    /** @type {{ sends_mail?: boolean }[]} */
+    const plugins = await runCommand("usher:shop-features");
+    const sendsMail = plugins.some((one) => one.sends_mail);
+    const text = h("p", null, t("cancel-text"), " ", t(sendsMail ? "cancel-mails" : "cancel-no-mails"));
+    if (!await confirmDialog(question, verb, { text, danger: true, dismiss: t("keep") })) return undefined;
+    const { cancelled, failed_count: failed } = await runCommand(command, values);
+    return `${t("cancelled-orders", { count: cancelled })} ${failed > 0 ? t("failed-orders", { count: failed }) : ""}`.trim();
+}
+
+/** Returns the actions that a date allows besides moving it. Each resolves to a message if it has changed something.
+ * @param {ProgrammeDate} date @returns {{ label: string, danger?: boolean, run: () => Promise<string|undefined> }[]} */
+function actionsFor(date) {
+    const { event } = date, when = formatLocal(localStartOf(date));
+    /** @param {string} command @param {string} message @param {object} [more] */
+    const running = (command, message, more) => () => runCommand(command, { event, ...more }).then(() => message);
+    const cancel = { label: t("cancel-date"), danger: true,
+        run: () => cancelAfterConfirmation(t("cancel-date-question", { when }), t("cancel-date"),
+            "usher:cancel-event", { event }) };
+    if (date.sale.state === "draft") {
+        return [{ label: t("remove-date"), danger: true, run: running("remove-event", t("date-removed")) }];
+    }
+    if (date.sale.state === "cancelled") return [cancel];
+    const isStopped = date.status !== "open" || date.attributes.online_sale === "closed";
+    return [isStopped ? { label: t("resume-online"), run: running("open-event", t("online-resumed")) }
+        : { label: t("stop-online"), run: running("close-event", t("online-stopped"), { online: true }) }, cancel];
+}
+
+/** Shows the dialog for a date. Resolves to a message about the change, or to "" if there was none.
+ * @param {ProgrammeDate} date @returns {Promise<string>} */
+export function changeDate(date) {
+    const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });
+    const move = h("button", { class: "primary" }, t("move-date")), errorSlot = h("div");
+    /** @param {HTMLButtonElement} button @param {() => Promise<string|undefined>} run */
+    const perform = (button, run) => runAction(button, errorSlot, async () => {
+        const message = await run();
+        if (message) dialog.close(message);
+    }).then(() => dialog.open && button.focus());
+    const buttons = actionsFor(date).map(({ label, danger, run }) => {
+        const button = h("button", { type: "button", class: danger && "danger" }, label);
+        button.onclick = () => perform(button, run);
+        return button;
+    });
+    const help = date.free < date.capacity ? t("move-help") : undefined;
+    const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
+        date.sale.state !== "cancelled" && [field(t("new-start"), start, { help }), move], buttons, errorSlot,
+        h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));
+    form.onsubmit = (submitted) => {
+        submitted.preventDefault();
+        void perform(move, () => runCommand("set-event", { event: date.event,
+            merge: { start: `${start.value} ${date.attributes.zone}` } }).then(() => t("date-moved")));
+    };
+    const dialog = h("dialog", { "aria-labelledby": "date-heading" }, form);
+    document.body.append(dialog);
+    dialog.showModal();
+    return new Promise((resolve) => {
+        dialog.onclose = () => {
+            dialog.remove();
+            resolve(dialog.returnValue);
+        };
+    });
+}

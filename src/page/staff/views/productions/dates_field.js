@@ -1,0 +1,138 @@
+/* The fields that choose the dates of a production, by a weekly pattern or one by one, and the view that adds more dates. The
+ * dates are local times such as "2027-03-05T19:30", which the server reads in the production's time zone. */
+import { fill, h } from "../../../shared/dom.js";
+import { browserStore } from "../../../shared/storage.js";
+import { formatTime } from "../../../shared/time.js";
+import { runCommand } from "../../data/ask.js";
+import { staffLocale } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { navigate, staffUrl } from "../../parts/go.js";
+import { runAction } from "../../parts/problem.js";
+import { trackEdits } from "../../parts/unsaved.js";
+import { card, field, formatLocal } from "./parts.js";
+
+const t = useWords("productions");
+const DAY_MS = 86400000, DATES_MAX = 500, SPAN_DAYS_MAX = 731, A_SUNDAY = Date.UTC(2023, 0, 1);
+const LAST_PATTERN = "usher-dates-pattern";
+/** The weekdays in the order of the form, numbered as by Date.getUTCDay(). */
+const WEEKDAYS = [1, 2, 3, 4, 5, 6, 0];
+
+/** Returns the weekdays and times that were last used in this browser. @returns {{ days: number[], times: string[] }} */
+function lastPattern() {
+    const [days, times] = (browserStore.getItem(LAST_PATTERN) ?? `${WEEKDAYS.join("")} 19:30`).split(" ");
+    return { days: [...days].map(Number), times: (times ?? "").split(",") };
+}
+
+/** The fields for a list of dates, with a preview in which single dates can be left out. */
+export class DatesField {
+    #first = h("input", { type: "date" });
+    #last = h("input", { type: "date" });
+    #single = h("input", { type: "datetime-local" });
+    #times = [0, 1].map((i) => h("input", { type: "time", value: lastPattern().times[i] ?? "" }));
+    #days = WEEKDAYS.map((day) => h("input", { type: "checkbox", value: day, checked: lastPattern().days.includes(day) }));
+    #summary = h("p", { role: "status" });
+    #preview = h("ul", { class: "production-date-choices" });
+    /** The dates that were added one by one. @type {Set<string>} */
+    #singles = new Set();
+    /** The dates that were unticked in the preview. @type {Set<string>} */
+    #leftOut = new Set();
+
+    constructor() {
+        const weekday = (/** @type {HTMLInputElement} */ box) => h("label", { class: "choice" }, box,
+            formatTime(A_SUNDAY + Number(box.value) * DAY_MS, staffLocale(), { weekday: "short" }, "UTC"));
+        const pattern = h("div", { class: "form-grid", oninput: () => this.#update() },
+            field(t("first-date"), this.#first), field(t("last-date"), this.#last, { help: t("last-date-help") }),
+            field(t("time"), this.#times[0]), field(t("second-time"), this.#times[1], { help: t("second-time-help") }),
+            h("fieldset", { class: "full" }, h("legend", null, t("weekdays")),
+                h("div", { class: "production-weekdays" }, this.#days.map(weekday))));
+        this.#single.onkeydown = (key) => {
+            if (key.key !== "Enter") return;
+            key.preventDefault();
+            this.#addSingle();
+        };
+        this.element = h("div", { class: "stack" }, pattern,
+            h("div", { class: "production-single" }, field(t("single-date"), this.#single),
+                h("button", { type: "button", onclick: () => this.#addSingle() }, t("add-to-list"))),
+            this.#summary, this.#preview);
+        this.#update();
+    }
+
+    /** Returns the chosen dates in ascending order. A single date counts even if it has only been typed. */
+    values() {
+        const dates = new Set([...this.#candidates(), this.#single.value]);
+        return [...dates].filter((date) => date && !this.#leftOut.has(date)).sort();
+    }
+
+    /** Makes the current weekdays and times the defaults in this browser. */
+    remember() {
+        browserStore.setItem(LAST_PATTERN, `${this.#chosenDays().join("")} ${this.#times.map(({ value }) => value).join()}`);
+    }
+
+    #chosenDays() { return this.#days.filter((box) => box.checked).map((box) => Number(box.value)); }
+
+    /** Returns the dates of the pattern and the single dates. A first date without a last one counts on any weekday. */
+    #candidates() {
+        const first = this.#first.valueAsNumber, last = this.#last.value ? this.#last.valueAsNumber : first;
+        const days = this.#last.value ? this.#chosenDays() : WEEKDAYS, dates = new Set(this.#singles);
+        for (let day = first; day <= Math.min(last, first + SPAN_DAYS_MAX * DAY_MS); day += DAY_MS) {
+            if (!days.includes(new Date(day).getUTCDay())) continue;
+            for (const { value } of this.#times) if (value) dates.add(`${new Date(day).toISOString().split("T")[0]}T${value}`);
+        }
+        return [...dates].filter((date) => !Number.isNaN(Date.parse(`${date}Z`))).sort();
+    }
+
+    #addSingle() {
+        if (!this.#single.value) return;
+        this.#singles.add(this.#single.value);
+        this.#leftOut.delete(this.#single.value);
+        this.#single.value = "";
+        this.#update();
+    }
+
+    /** Returns the preview's checkbox for one date. @param {string} date */
+    #choice(date) {
+        const box = h("input", { type: "checkbox", checked: !this.#leftOut.has(date) });
+        box.onchange = () => {
+            if (box.checked) this.#leftOut.delete(date);
+            else this.#leftOut.add(date);
+            this.#summary.textContent = t("dates-chosen", { count: this.values().length });
+        };
+        return h("li", null, h("label", { class: "choice" }, box, formatLocal(date)));
+    }
+
+    /** Redraws the preview. A pattern that cannot be used makes a field invalid, which stops the form from being sent. */
+    #update() {
+        const dates = this.#candidates(), days = (this.#last.valueAsNumber - this.#first.valueAsNumber) / DAY_MS;
+        const problem = days < 0 ? t("last-before-first")
+            : days > SPAN_DAYS_MAX || dates.length > DATES_MAX ? t("too-many-dates", { count: DATES_MAX }) : "";
+        this.#last.setCustomValidity(problem);
+        this.#first.required = this.#last.value !== "";
+        this.#times[0].required = this.#first.value !== "";
+        this.#summary.className = problem ? "fault" : "soft";
+        this.#summary.textContent = problem || (dates.length > 0 ? t("dates-chosen", { count: this.values().length })
+            : t("no-dates-chosen"));
+        fill(this.#preview, problem ? [] : dates.map((date) => this.#choice(date)));
+    }
+}
+
+/** Opens the view that adds dates to a production. @param {string} id */
+export async function openAddDates(id) {
+    /** @type {import("./parts.js").Production} */
+    const production = await runCommand("usher:production", { id });
+    const dates = new DatesField(), errorSlot = h("div"), button = h("button", { class: "primary" }, t("add-dates"));
+    const form = h("form", { class: "stack wide-gap" },
+        h("div", { class: "page-head" }, h("div", null, h("h1", null, t("add-dates")), h("p", null, production.title))),
+        card(t("dates"), h("p", { class: "soft" }, t("times-in-zone", { zone: production.time_zone })), dates.element), errorSlot,
+        h("div", { class: "actions" }, button, h("a", { class: "button", href: staffUrl("productions", id) }, t("cancel"))));
+    const edits = trackEdits(form);
+    form.onsubmit = (submitted) => {
+        submitted.preventDefault();
+        void runAction(button, errorSlot, async () => {
+            await runCommand("usher:add-dates", { id, dates: dates.values() });
+            dates.remember();
+            edits.saved();
+            navigate(staffUrl("productions", id));
+        });
+    };
+    return { title: t("add-dates"), element: form, unsaved: edits.unsaved };
+}

@@ -1,0 +1,180 @@
+/* The form that adds, copies or edits a production, together with its seating chart, prices and first dates. A new production
+ * starts with the settings of the previous one. */
+import { h } from "../../../shared/dom.js";
+import { fetchAll, runCommand } from "../../data/ask.js";
+import { exists, idOf, unusedId } from "../../data/ids.js";
+import { localStart } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { navigate, staffUrl } from "../../parts/go.js";
+import { PlanPicker, planPreview } from "../../parts/plan_picker.js";
+import { runAction } from "../../parts/problem.js";
+import { trackEdits } from "../../parts/unsaved.js";
+import { createPriceForm } from "../../prices/price_form.js";
+import { DatesField } from "./dates_field.js";
+import { card, field, inputValue } from "./parts.js";
+import { pictureField } from "./picture_field.js";
+
+/** @typedef {import("./parts.js").Production} Production */
+
+const t = useWords("productions");
+
+/** Returns the fields that describe the show, and a function that reads them as command options.
+ * @param {Partial<Production>} initial */
+function showFields(initial) {
+    const title = h("input", { required: true, maxlength: 200, autocomplete: "off", pattern: ".*\\S.*", value: initial.title });
+    const text = h("textarea", { rows: 4, maxlength: 4000, value: initial.text });
+    const duration = h("input", { type: "number", min: 1, max: 43200, value: initial.duration });
+    const picture = pictureField(initial.picture_data);
+    return { title,
+        element: card(t("the-show"), h("div", { class: "form-grid" }, field(t("title"), title, { full: true }),
+            field(t("text"), text, { full: true }), picture.element,
+            field(t("duration"), duration, { help: t("duration-help") }))),
+        values: async () => ({ title: title.value, text: text.value, duration: Number(duration.value),
+            picture: await picture.value() }) };
+}
+
+/** Returns the fields that schedule the online sale, and a function that reads them as command options.
+ * @param {Partial<Production>} initial @param {string} zone */
+function saleFields(initial, zone) {
+    const onSale = h("input", { type: "datetime-local", value: inputValue(initial.on_sale_at, zone) });
+    const presale = h("input", { type: "datetime-local", value: inputValue(initial.presale_at, zone) });
+    const code = h("input", { maxlength: 40, autocomplete: "off", value: initial.presale_code });
+    const until = h("input", { type: "number", min: 0, max: 43200, value: initial.online_until ?? 0 });
+    function validate() {
+        onSale.required = presale.required = code.required = presale.value !== "" || code.value !== "";
+        presale.setCustomValidity(onSale.value && presale.value >= onSale.value ? t("presale-too-late") : "");
+    }
+    validate();
+    return {
+        element: card(t("online-sale"), h("p", { class: "soft" }, t("online-sale-help")),
+            h("div", { class: "form-grid", oninput: validate }, field(t("on-sale"), onSale, { help: t("on-sale-help") }),
+                field(t("presale"), presale), field(t("presale-code"), code, { help: t("presale-code-help") }),
+                field(t("online-until"), until, { help: t("online-until-help") }))),
+        values: () => ({ on_sale: onSale.value, presale: presale.value, presale_code: code.value,
+            online_until: Number(until.value) }) };
+}
+
+/** Returns a selector of time zones. @param {string} zone The one that is selected. */
+function zoneSelect(zone) {
+    return h("select", null, [...new Set([zone, ...Intl.supportedValuesOf("timeZone")])].sort()
+        .map((name) => h("option", { value: name, selected: name === zone }, name.replaceAll("_", " "))));
+}
+
+/** Returns the values with which the form starts: those of the production to edit or copy, or else the usual ones.
+ * @param {{ id?: string, copyOf?: string }} target @returns {Promise<Partial<Production>>} */
+async function initialValues({ id, copyOf }) {
+    if (id) return runCommand("usher:production", { id, picture_data: true });
+    if (copyOf) {
+        return { ...await runCommand("usher:production", { id: copyOf, picture_data: true }), status: "draft",
+            on_sale_at: undefined, presale_at: undefined, presale_code: undefined };
+    }
+    const { latest } = await runCommand("usher:productions", { limit: 1 });
+    const last = latest ? await runCommand("usher:production", { id: latest }) : {};
+    return { chart: last.chart, time_zone: last.time_zone, online_until: last.online_until };
+}
+
+/** The whole form. It saves in several steps, and remembers which have succeeded, so that it can be sent again after an error. */
+class ProductionForm {
+    #chartName = h("input", { maxlength: 40, autocomplete: "off", placeholder: t("plan-name-example") });
+    #errorSlot = h("div");
+    #id;
+    #copyOf;
+    #show;
+    #sale;
+    #zone;
+    #plan;
+    #prices;
+    /** The dates that are still to be added. @type {DatesField|null} */
+    #dates;
+    #edits;
+
+    /** @param {{ id?: string, copyOf?: string }} target @param {Partial<Production>} initial
+     * @param {{ plan: PlanPicker, preview: HTMLElement, prices: Awaited<ReturnType<typeof createPriceForm>> }} parts */
+    constructor({ id, copyOf }, initial, { plan, preview, prices }) {
+        const zone = initial.time_zone ?? localStart("").zone, isPublished = initial.status === "published";
+        this.#id = id;
+        this.#copyOf = copyOf;
+        this.#plan = plan;
+        this.#prices = prices;
+        this.#show = showFields(initial);
+        this.#sale = saleFields(initial, zone);
+        this.#zone = zoneSelect(zone);
+        this.#dates = id ? null : new DatesField();
+        this.title = t(id ? "edit-production" : copyOf ? "copy-production" : "new-production");
+        const nameField = field(t("plan-name"), this.#chartName);
+        const showNameField = () => { nameField.hidden = plan.chartId() !== ""; };
+        showNameField();
+        const venue = h("fieldset", { class: "stack", disabled: isPublished, onchange: showNameField },
+            h("legend", { class: "unseen" }, t("venue")), plan.elements, nameField, field(t("zone"), this.#zone),
+            isPublished && h("p", { class: "help" }, t("venue-fixed")));
+        this.element = h("form", { class: "stack wide-gap production-form" },
+            h("div", { class: "page-head" }, h("h1", null, this.title)), this.#show.element,
+            this.#dates && card(t("dates"), this.#dates.element), card(t("venue"), h("div", { class: "halves" }, venue, preview)),
+            card(t("prices"), prices.element), this.#sale.element, this.#errorSlot, this.#buttons());
+        this.element.onsubmit = (submitted) => {
+            submitted.preventDefault();
+            const button = /** @type {HTMLButtonElement} */ (submitted.submitter);
+            void runAction(button, this.#errorSlot, () => this.#save(button.value === "publish"));
+        };
+        this.#edits = trackEdits(this.element);
+        this.unsaved = this.#edits.unsaved;
+    }
+
+    /** Returns the form's buttons. The Enter key triggers the first one, which never publishes. */
+    #buttons() {
+        const back = this.#id ? staffUrl("productions", this.#id) : staffUrl("productions");
+        return h("div", { class: "actions" },
+            this.#id ? h("button", { class: "primary" }, t("save"))
+                : [h("button", null, t("save-draft")), h("button", { class: "primary", value: "publish" }, t("publish"))],
+            h("a", { class: "button quiet", href: back }, t("cancel")));
+    }
+
+    /** Stores a new seating plan, if the form has one, and returns the chart's ID. */
+    async #saveChart() {
+        if (!this.#plan.chartId()) {
+            const id = await unusedId(idOf(this.#chartName.value) || "hall", (chart) => exists("chart", { chart }));
+            await runCommand("add-chart", { id, plan: this.#plan.source(), ...this.#plan.importOptions() });
+            this.#plan.selectStored(id);
+            await this.#plan.updatePreview();
+        }
+        return this.#plan.chartId();
+    }
+
+    /** Saves everything and opens the production. Publishing comes last, so that an error leaves only a draft behind.
+     * @param {boolean} publish */
+    async #save(publish) {
+        const title = this.#show.title.value.trim(), chart = await this.#saveChart();
+        const id = this.#id ?? await unusedId(idOf(title) || "production", (one) => exists("usher:production", { id: one }));
+        const list = await this.#prices.save(id, title);
+        if (!list) return;
+        const values = { id, chart, zone: this.#zone.value, price_list: list.price_list, currency: list.currency,
+            ...await this.#show.values(), ...this.#sale.values() };
+        if (this.#id) await runCommand("usher:set-production", values);
+        else await runCommand("usher:add-production", { ...values, from: this.#copyOf });
+        this.#id = id;
+        if (this.#dates?.values().length) {
+            await runCommand("usher:add-dates", { id, dates: this.#dates.values() });
+            this.#dates.remember();
+            this.#dates.element.inert = true;
+            this.#dates = null;
+        }
+        if (publish) await runCommand("usher:set-production", { id, status: "published" });
+        this.#edits.saved();
+        navigate(staffUrl("productions", id));
+    }
+}
+
+/** Opens the form for the production `id`, for a copy of the production `copyOf`, or for a new one.
+ * @param {{ id?: string, copyOf?: string }} target */
+export async function openForm(target) {
+    const [initial, charts] = await Promise.all([initialValues(target), fetchAll("charts")]);
+    const pane = planPreview(), plan = new PlanPicker(charts, pane, initial.chart ?? charts[0]?.chart);
+    /** @type {{ chart?: string, categories: string[] }} */
+    let drawn = { categories: [] };
+    plan.onPlan = (chosen) => { drawn = chosen; };
+    await plan.updatePreview();
+    const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...drawn });
+    plan.onPlan = (chosen) => prices.setChart(chosen);
+    const form = new ProductionForm(target, initial, { plan, preview: pane.element, prices });
+    return { title: form.title, element: form.element, unsaved: form.unsaved, close: pane.clear };
+}

@@ -1,0 +1,142 @@
+/* The page of one production: its state, its dates, and the actions that concern the whole run. */
+import { fill, h } from "../../../shared/dom.js";
+import { runCommand } from "../../data/ask.js";
+import { formatNumber } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { navigate, staffUrl } from "../../parts/go.js";
+import { confirmDialog, runAction } from "../../parts/problem.js";
+import { cancelAfterConfirmation, changeDate, localStartOf } from "./date_dialog.js";
+import { NEW, formatIn, formatLocal, poster, pricesOf, runOf, saleBadge, takenOf } from "./parts.js";
+
+/** @typedef {import("./parts.js").Production} Production */
+/** @typedef {import("./parts.js").ProgrammeDate} ProgrammeDate */
+
+const t = useWords("productions");
+
+/** Returns the sentences that explain who can buy, and from when. @param {Production} production */
+function saleNotes(production) {
+    const { status, presale_at: presale, on_sale_at: onSale = 0, presale_code: code = "" } = production;
+    const when = (/** @type {number} */ time) => formatIn(production, time, { dateStyle: "full", timeStyle: "short" });
+    const isAhead = onSale > Date.now();
+    return [status === "draft" && t("draft-note"), isAhead && presale && t("presale-note", { when: when(presale), code }),
+        isAhead && t("on-sale-note", { when: when(onSale) })].filter(Boolean).join(" ");
+}
+
+/** Returns the key figures of a production. @param {Production} production */
+function figures(production) {
+    const { dates_count: count, capacity, free } = production;
+    return h("dl", { class: "figures" }, [[t("dates"), formatNumber(count)], [t("seats-taken"), formatNumber(capacity - free)],
+        [t("seats-free"), formatNumber(free)], [t("prices"), pricesOf(production) || "–"]]
+        .map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
+}
+
+class Overview {
+    #content = h("div", { class: "stack wide-gap" });
+    #errorSlot = h("div");
+    #result = h("p", { class: "note", role: "status", tabindex: -1, hidden: true });
+    element = h("div", { class: "stack" }, this.#result, this.#errorSlot, this.#content);
+    title = "";
+    #id;
+
+    /** @param {string} id */
+    constructor(id) { this.#id = id; }
+
+    /** Loads the production and its first dates, and draws the page. */
+    async load() {
+        const [production, dates] = await Promise.all([runCommand("usher:production", { id: this.#id }), this.#dateList()]);
+        const notes = saleNotes(production);
+        this.title = production.title;
+        fill(this.#content, this.#head(production), notes && h("p", { class: "note" }, notes) || null, figures(production),
+            h("section", { class: "stack" }, h("div", { class: "page-head" }, h("h2", null, t("dates")),
+                h("a", { class: "button", href: staffUrl("productions", this.#id, "dates") }, t("add-dates"))), dates),
+            this.#withdrawActions(production));
+    }
+
+    /** Redraws the page after a change, and moves the focus to a message about it. @param {string} message */
+    async #report(message) {
+        await this.load();
+        this.#result.hidden = false;
+        this.#result.textContent = message;
+        this.#result.focus();
+    }
+
+    /** Returns a button whose action resolves to a message if it has changed something.
+     * @param {string} label @param {Record<string, any>} attributes @param {() => Promise<string|undefined>} run */
+    #button(label, attributes, run) {
+        const button = h("button", attributes, label);
+        button.onclick = () => runAction(button, this.#errorSlot, async () => {
+            const message = await run();
+            if (message) await this.#report(message);
+        }).then(() => button.isConnected && button.focus({ preventScroll: true }));
+        return button;
+    }
+
+    /** @param {string} status @param {string} message */
+    #setStatus(status, message) { return runCommand("usher:set-production", { id: this.#id, status }).then(() => message); }
+
+    /** @param {Production} production */
+    #head(production) {
+        return h("div", { class: "production-head" }, poster(production),
+            h("div", null, h("h1", null, production.title), h("p", { class: "line soft" }, saleBadge(production.sale),
+                runOf(production)), production.text ? h("p", { class: "production-text" }, production.text) : null),
+            h("div", { class: "actions" },
+                production.status === "draft"
+                    && this.#button(t("publish"), { class: "primary" }, () => this.#setStatus("published", t("published"))),
+                h("a", { class: "button", href: staffUrl("productions", this.#id, "edit") }, t("edit")),
+                h("a", { class: "button", href: `${staffUrl("productions", NEW)}?from=${this.#id}` }, t("copy"))));
+    }
+
+    /** @param {ProgrammeDate} date */
+    #dateRow(date) {
+        const when = formatLocal(localStartOf(date));
+        return h("li", { class: "production-date" }, h("a", { href: staffUrl("events", date.event) }, when),
+            h("span", null, saleBadge(date.sale)),
+            h("span", { class: "soft" }, takenOf(date)),
+            this.#button(t("change"), { "aria-label": t("change-date", { when }) }, () => changeDate(date)));
+    }
+
+    /** Returns the list of dates with its first page, and a button that loads the next. */
+    async #dateList() {
+        const list = h("ul", { class: "shows" }), more = h("button", null, t("show-more"));
+        /** @type {string|undefined} */
+        let after;
+        const loadPage = async () => {
+            /** @type {{ dates: ProgrammeDate[], after?: string }} */
+            const page = await runCommand("usher:programme", { production: this.#id, past: true, after });
+            const rows = page.dates.map((date) => this.#dateRow(date));
+            list.append(...rows);
+            if (after) rows[0]?.querySelector("a")?.focus();
+            after = page.after;
+            more.hidden = !after;
+        };
+        more.onclick = () => runAction(more, this.#errorSlot, loadPage);
+        await loadPage();
+        return list.hasChildNodes() ? [list, more] : h("p", { class: "card empty" }, t("no-dates"));
+    }
+
+    /** Returns the buttons that take the production off sale. @param {Production} production */
+    #withdrawActions({ title, status, capacity, free, upcoming = [] }) {
+        const id = this.#id, isDraft = status === "draft";
+        const remove = async () => {
+            const question = t("remove-question", { title });
+            if (await confirmDialog(question, t("remove-production"), { danger: true, dismiss: t("keep") })) {
+                await runCommand("usher:remove-production", { id });
+                navigate(staffUrl("productions"));
+            }
+            return undefined;
+        };
+        const cancel = () => cancelAfterConfirmation(t("cancel-run-question", { count: upcoming.length, title }),
+            t("cancel-run"), "usher:cancel-production", { id });
+        return h("div", { class: "actions" },
+            !isDraft && free === capacity && this.#button(t("unpublish"), {}, () => this.#setStatus("draft", t("unpublished"))),
+            isDraft && this.#button(t("remove-production"), { class: "danger" }, remove),
+            !isDraft && upcoming.length > 0 && this.#button(t("cancel-run"), { class: "danger" }, cancel));
+    }
+}
+
+/** Opens the page of a production. @param {string} id */
+export async function openOverview(id) {
+    const overview = new Overview(id);
+    await overview.load();
+    return { title: overview.title, element: overview.element };
+}

@@ -1,0 +1,91 @@
+/* Types and small elements that the views of productions share. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { publicPath } from "../../../shared/paths.js";
+import { formatTime } from "../../../shared/time.js";
+import { runCommand } from "../../data/ask.js";
+import { formatNumber, staffLocale } from "../../data/words.js";
+import { useStyles, useWords } from "../../parts/assets.js";
+
+/** @typedef {import("../../../shared/dom.js").Child} Child */
+/** @typedef {{ state: string, at?: number, presale_at?: number }} Sale */
+/** @typedef {{ production: string, title: string, text: string, picture?: string, picture_data?: string, status: string,
+ *   sale: Sale, chart: string, currency: string, time_zone: string, duration?: number, on_sale_at?: number, presale_at?: number,
+ *   presale_code?: string, online_until?: number, dates_count: number, first_at?: number, last_at?: number, next_at?: number,
+ *   price_from?: number, price_to?: number, price_list: string, free: number, capacity: number,
+ *   upcoming?: string[] }} Production */
+/** @typedef {{ event: string, starts_at: number, utc_offset_ms: number, status: string, sale: Sale, free: number,
+ *   capacity: number, attributes: Record<string, any> }} ProgrammeDate */
+
+const t = useWords("productions");
+useStyles("productions");
+
+/** The path segment of the form for a new production. No production can have it as its ID. */
+export const NEW = "_new";
+
+/** @type {Record<string, string>} */
+const TONES = { on_sale: "good", sold_out: "good", presale: "warn", scheduled: "warn", cancelled: "bad" };
+
+/** Returns a badge with the state of a sale. @param {Sale} sale */
+export const saleBadge = ({ state }) => h("span", { class: `badge ${TONES[state] ?? ""}` }, t(`state-${state}`));
+
+/** Returns how many places are sold or held, such as "12 of 420 taken". @param {{ free: number, capacity: number }} places */
+export function takenOf({ free, capacity }) {
+    return t("taken-of", { taken: formatNumber(capacity - free), capacity: formatNumber(capacity) });
+}
+
+/** Formats a moment in a production's time zone.
+ * @param {Production} production @param {number} when @param {Intl.DateTimeFormatOptions} options */
+export const formatIn = (production, when, options) => formatTime(when, staffLocale(), options, production.time_zone);
+
+/** Returns the first and last date of a production as text. @param {Production} production */
+export function runOf(production) {
+    const days = [production.first_at, production.last_at].flatMap((when) => when === undefined ? []
+        : formatIn(production, when, { dateStyle: "medium" }));
+    return [...new Set(days)].join(" – ");
+}
+
+/** Returns the range of a production's prices as text, which is empty if it has none. @param {Production} production */
+export function pricesOf({ price_from: from, price_to: to, currency }) {
+    return [...new Set([from, to].flatMap((price) => price === undefined ? [] : money(price, currency)))].join(" – ");
+}
+
+/** Formats a local time, given as the value of a datetime-local input, such as "Fri 5 Mar 2027, 19:30". @param {string} value */
+export function formatLocal(value) {
+    return formatTime(Date.parse(`${value}Z`), staffLocale(),
+        { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "numeric", minute: "2-digit" }, "UTC");
+}
+
+/** Returns a moment as the value of a datetime-local input, or "" if it is undefined.
+ * @param {number|undefined} when @param {string} timeZone */
+export function inputValue(when, timeZone) {
+    if (when === undefined) return "";
+    return new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "short", timeZone }).format(when).replace(" ", "T");
+}
+
+/** Returns a production's picture, or its initial if it has none. The shop does not serve the picture of a draft, so that one is
+ * requested with a command. @param {Production} production */
+export function poster(production) {
+    if (!production.picture) return h("span", { class: "production-poster", "aria-hidden": "true" }, [...production.title][0]);
+    const image = h("img", { class: "production-poster", alt: "", loading: "lazy" });
+    if (production.status !== "draft") image.src = publicPath(production.picture);
+    else {
+        runCommand("usher:production", { id: production.production, picture_data: true })
+            .then((response) => { image.src = response.picture_data; }, () => {}); // The frame stays empty.
+    }
+    return image;
+}
+
+let helpCount = 0;
+
+/** Returns a form field with its label, and optionally a help text below it.
+ * @param {string} label @param {HTMLElement} control @param {{ help?: string, full?: boolean }} [options] `full` makes the field
+ * span a whole row of the form's grid. */
+export function field(label, control, { help, full } = {}) {
+    const id = `production-help-${++helpCount}`;
+    if (help) control.setAttribute("aria-describedby", id);
+    return h("div", { class: full && "full" }, h("label", null, label, control), help && h("span", { class: "help", id }, help));
+}
+
+/** Returns a part of a form, as a card with a heading. @param {string} heading @param {...(Child|Child[])} content */
+export const card = (heading, ...content) => h("section", { class: "card stack" }, h("h2", null, heading), ...content);
