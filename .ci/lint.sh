@@ -49,6 +49,31 @@ lint_page() { # Lints the JavaScript and checks its JSDoc types.
     build/page/node_modules/.bin/tsc -p .ci/tsconfig.json &&
         build/page/node_modules/.bin/eslint -c .ci/eslint.config.mjs "${list[@]}"
 }
+# Versions of lua-language-server report different warnings, so the checks use exactly this one.
+LUALS_VERSION=3.17.1
+LUALS=build/luals/bin/lua-language-server
+is_our_luals() { [ "$("$1" --version 2>/dev/null)" = "$LUALS_VERSION" ]; }
+provide_luals() { # Provides $LUALS from PATH or from conda-forge, and fails if neither has it.
+    ! is_our_luals "$LUALS" || return 0
+    rm -rf build/luals
+    if is_our_luals lua-language-server; then
+        mkdir -p build/luals/bin
+        printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v lua-language-server)" >"$LUALS"
+        chmod +x "$LUALS"
+    elif command -v micromamba >/dev/null; then
+        timeout 120 micromamba create -q -y -p "$PWD/build/luals" -c conda-forge \
+            "lua-language-server=$LUALS_VERSION" >/dev/null
+    fi
+    is_our_luals "$LUALS"
+}
+lint_types() { # Checks the Lua code in lua/ against its annotations. .luarc.json has the settings.
+    lua5.4 .ci/types.lua || return
+    local status=0
+    "$LUALS" --check=. --checklevel=Warning --check_format=pretty --logpath=build/luals/log \
+        --metapath=build/luals/meta >build/luals/output || status=$?
+    tr '\r' '\n' <build/luals/output | grep -v '^[>=]\+ [0-9]\|^ *$\|^Initializing'
+    return "$status"
+}
 lint_includes() { lua5.4 .ci/check-includes.lua; }
 lint_messages() { lua5.4 .ci/check-messages.lua; }
 lint_docs() { lua5.4 .ci/docs.lua --check; }
@@ -74,4 +99,8 @@ lint_quick() {
 }
 
 cmd_lint() { deps test; lint_quick; step clang-tidy lint_tidy; closing; }
+cmd_types() {
+    provide_luals || die "lua-language-server $LUALS_VERSION is needed on PATH, or micromamba to install it"
+    lint_types
+}
 cmd_format() { deps test; has_our_format || die "clang-format 14 is needed"; c_files | xargs clang-format -i; }

@@ -6,6 +6,12 @@ cmd_proof() {
     deps proof
     say "clang-tidy"
     step clang-tidy lint_tidy
+    say "Lua types"
+    if provide_luals; then
+        step "Lua types" lint_types
+    else
+        say "not checked: the types of the Lua code, for which lua-language-server $LUALS_VERSION or micromamba is needed"
+    fi
     say "manual"
     step site cmd_site
     say "slow tests"

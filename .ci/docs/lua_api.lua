@@ -71,7 +71,7 @@ local OBJECT_SECTIONS = {
     { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions ConfirmOptions RefundOptions JobOptions BestOptions BestFailure "
-        .. "JudgeOptions NearOptions PolicyRecord" },
+        .. "JudgeOptions NearOptions StartFilter PolicyRecord" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
     { "Other types", "SeatLike Score Date" },
@@ -151,6 +151,7 @@ function M.text()
     page:heading(1, "Lua API")
     page:add(INTRODUCTION)
     page:define((annotations.read "lua/usher/codes.lua"))
+    page:define(annotations.read "lua/node/plugin_types.lua", "script-api.md")
     add_objects(page)
     page:heading(2, "Built-in rules")
     page:add(RULES_INTRODUCTION)

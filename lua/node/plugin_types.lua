@@ -5,6 +5,17 @@
 
 -- ---- Plugins ----
 
+--- Creates a plugin. The file `plugin.lua` must return the result.
+---@param spec PluginSpec The plugin's definition.
+---@return table plugin The plugin.
+function plugin(spec) end
+
+--- The handler of a plugin's job. If it raises an error or returns `nil, message`, the job is attempted again later.
+---@alias JobHandler fun(ctx: PluginContext, job: RunningJob): any, ...
+
+-- In a plugin, `command` defines both kinds of commands, so the first argument of `run` may be used as either.
+---@class (partial) Context: PluginContext, Tx
+
 --- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each of its methods is one
 --- transaction, and raises an error if that fails. A node command's `ctx` is also a [Context](#context).
 ---@class PluginContext
@@ -43,9 +54,11 @@ function PluginContext:keys(prefix, after) end
 
 --- An entry of a plugin's `routes`. Its first two elements are the method and the path, as in
 --- `{ "GET", "/orders/:id", run = ... }`.
----@class Route
----@field run fun(ctx: PluginContext, req: RouteRequest): RouteResponse Serves a request. Returning nothing sends 204.
+---@class Route: Closed
+---@field run fun(ctx: PluginContext, req: RouteRequest): RouteResponse|nil Serves a request. Returning nothing sends
+--- 204.
 ---@field access? string `public`, `guest`, `client`, `operator` or `admin`. The default is `operator`.
+---@field staff_role? "door"|"cashier"|"manager"|"none" The lowest staff role that may use the route.
 ---@field timeout? string How long the route may take, or how long its stream may be silent. The default is `"30s"`.
 ---@field max_body? integer The largest request body in bytes, at most 1 MiB. The default for `public` and `guest` is
 --- 64 KiB.
@@ -73,7 +86,7 @@ function PluginContext:keys(prefix, after) end
 ---@field site string The node's public URL, without a trailing slash.
 
 --- The response of a route. It may have only one of `body`, `html` and `stream`.
----@class RouteResponse
+---@class RouteResponse: Closed
 ---@field status? integer From 200 to 599. The default is 200, or 303 with `redirect`.
 ---@field headers? table<string, any> The headers. A list sends a header several times.
 ---@field body? string|table A string is sent as plain text, and a table as JSON.
@@ -82,6 +95,6 @@ function PluginContext:keys(prefix, after) end
 ---@field stream? fun(write: function) Produces the body by calling `write(text)`, which waits while the client is slow.
 
 --- An entry of a plugin's `timers`.
----@class PluginTimer
+---@class PluginTimer: Closed
 ---@field every string An interval such as `"5m"`, or a time of day such as `"24h at 03:00 Europe/Berlin"`.
 ---@field run fun(ctx: PluginContext) Runs on the leader. Runs never overlap on one node.

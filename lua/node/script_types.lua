@@ -3,6 +3,8 @@
 --- from them. This file contains no code: the functions are implemented in script_runtime.lua.
 -- luacheck: ignore 11. 12. 14. 21. 24.
 
+usher, log = {}, {}
+
 -- ---- Calling commands ----
 
 --- Every command is a function in the table `usher`, with underscores in place of hyphens. Pass the arguments either
@@ -98,7 +100,7 @@ function every(duration, f, options) end
 function check(name, f) end
 
 --- The options of `on` and `every`.
----@class HandlerOptions
+---@class HandlerOptions: Closed
 ---@field where? "each"|"leader" `"each"`, the default, runs the handler on every node, and delivers each commit at
 --- least once. `"leader"` runs it only on the leader, and delivers each commit at most once in the cluster.
 
@@ -135,10 +137,14 @@ function check(name, f) end
 -- ---- Defining commands ----
 
 --- Creates a command. A node script adds it by returning it, alone or in a list.
----@param spec CommandSpec The command's definition. Its `run` function receives a [Context](#context) in place of
---- `tx`. It returns the response, optionally followed by `{ columns = { ... } }`, or `nil, message, code, hint`.
+---@param spec NodeCommandSpec The command's definition.
 ---@return table command The command.
 function command(spec) end
+
+--- The definition of a node command. It also has the other fields of a [CommandSpec](lua-api.md#commandspec).
+---@class NodeCommandSpec: CommandSpec
+---@field run fun(ctx: Context, req: Request): any, ... Runs the command. It returns the response, optionally followed
+--- by `{ columns = { ... } }`, or `nil, message, code, hint`.
 
 --- The context that a node script's command receives as `ctx`.
 ---@class Context
@@ -220,7 +226,7 @@ function append(file, text) end
 function http(request) end
 
 --- The argument of `http`.
----@class HttpRequest
+---@class HttpRequest: Closed
 ---@field url string An `http` or `https` URL that the configuration key `outgoing` allows.
 ---@field method? string The HTTP method. The default is `POST` if there is a body, and `GET` otherwise.
 ---@field headers? table<string, string> The request headers, such as `{ ["X-Shop"] = "7" }`.
@@ -255,7 +261,7 @@ function http(request) end
 function mail(message) end
 
 --- The argument of `mail`. An address is `"ann@example.org"`, `"Ann <ann@example.org>"` or a `MailAddress`.
----@class MailMessage
+---@class MailMessage: Closed
 ---@field to string|MailAddress|table An address, or a list of addresses.
 ---@field subject string The subject. Line breaks become spaces.
 ---@field text? string The body as plain text. A message needs `text`, `html` or both.
@@ -314,7 +320,7 @@ arg = {}
 
 --- Encodes and decodes JSON, in the same way as in a policy.
 ---@type Json
-json = {}
+json = nil
 
 --- Loads a built-in module. A client script can also load `usher.script`, which is a `ScriptModule`, and the files in
 --- its own folder. A node script is a single file, so it cannot load modules of its own.

@@ -45,7 +45,7 @@ describe("the Lua API reference", function()
         end
         assert.truthy(types:find("\n---@type Json\njson = ", 1, true))
         local function annotated(class, key)
-            local block = types:match("\n%-%-%-@class " .. class .. "\n(.-)\n\n")
+            local block = types:match("\n%-%-%-@class " .. class .. ": Closed\n(.-)\n\n")
             assert.truthy(block:find("@field " .. key .. "%??%s"), class .. "." .. key)
         end
         for _, name in ipairs { "SETTINGS", "POLICY" } do

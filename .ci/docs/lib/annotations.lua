@@ -48,7 +48,7 @@ local function add_tag(item, tag, rest)
         local kind, more = split_type(rest)
         local name, text = more:match "^(%S*)%s*(.*)$"
         row = { name = name, type = kind, text = text }
-    elseif tag == "class" or tag == "alias" then
+    elseif tag == "class" and not rest:find "^%(partial%)" or tag == "alias" then
         item.kind, item.name, item.type = tag, rest:match "^([^%s:]+):?%s*(.*)$"
     elseif tag == "type" then
         item.type = rest
@@ -57,7 +57,8 @@ local function add_tag(item, tag, rest)
     return row
 end
 
---- Parses Lua source. A `---` line after a field, parameter or return value continues its description.
+--- Parses Lua source. A `---` line after a field, parameter or return value continues its description. A
+--- `(partial)` class only adds methods or internal fields to a class, and is skipped.
 ---@param source string
 ---@return Annotation[] items The classes, aliases, non-local functions and variables, and section headings, in order.
 ---@return string[] header The lines of the file's first comment.

@@ -49,7 +49,7 @@ function M.all()
     local list = {}
     local globals = setmetatable({
         command = function(spec) list[#list + 1] = definition_of(spec) end,
-        require = function() return {} end,
+        require = function(name) return name == "engine.order_helpers" and require(name) or {} end,
     }, { __index = _G })
     local listing <close> = assert(io.popen("ls " .. FILES))
     for path in listing:lines() do assert(loadfile(path, "t", globals))({ require = globals.require }) end

@@ -3,7 +3,7 @@
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
 --- The argument of `policy`. A ruleset accepts the same fields except `name`, `commands` and `rulesets`.
----@class PolicySpec
+---@class PolicySpec: Closed
 ---@field name? string The policy's name.
 ---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.
 ---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
@@ -30,7 +30,7 @@
 ---@field settings? any Custom settings for the policy's own commands to read.
 
 --- The argument of `plugin`, which `plugin.lua` returns. See [Write a plugin](../guides/write-plugin.md).
----@class PluginSpec
+---@class PluginSpec: Closed
 ---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
 ---@field version? string The version to show to operators. Usher does not interpret it.
 ---@field summary? string What the plugin does, in one line.
@@ -40,17 +40,17 @@
 ---@field hooks? Hooks Functions that run when orders change, after those of the policy.
 ---@field rules? (Rule|function)[] Rules for all events, which run after those of the policy.
 ---@field commands? table[] Commands made with `command`. They are transactions unless they have `kind = "node"`.
----@field jobs? table<string, function> The handlers of the plugin's jobs, by name.
----@field timers? table Functions that the leader runs periodically.
----@field routes? table[] The HTTP routes below `/x/NAME/`.
----@field questions? table[] Questions for buyers, which follow those of the policy.
+---@field jobs? table<string, JobHandler> The handlers of the plugin's jobs, by name.
+---@field timers? table<string, PluginTimer> Functions that the leader runs periodically, by name.
+---@field routes? Route[] The HTTP routes below `/x/NAME/`.
+---@field questions? Question[] Questions for buyers, which follow those of the policy.
 ---@field price? fun(tx: Tx, ask: Ask, place: Place, price: integer): integer Adjusts the price of one ticket, after the
 --- policy has computed it.
 ---@field page? PluginPage Additions to the shop and the box office.
 ---@field shop? table What the plugin offers to buyers, such as a payment method. See [The shop](../guides/shop.md).
 
 --- The permissions that a plugin asks for. `plugin install` shows them to the operator.
----@class PluginNeeds
+---@class PluginNeeds: Closed
 ---@field tx? string[] The changing methods of `tx` that its hooks and transaction commands use, such as `"finish"`.
 ---@field commands? string[] The commands that its jobs, timers, routes and node commands call.
 ---@field http? boolean Whether it sends HTTP requests.
@@ -61,7 +61,7 @@
 ---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
 
 --- The hooks of a policy or a ruleset. A ruleset cannot have `tick` or `forget`.
----@class Hooks
+---@class Hooks: Closed
 ---@field take? OrderHook Runs when an order is created.
 ---@field confirm? OrderHook Runs when a hold becomes a booking.
 ---@field booked? fun(tx: Tx, order: Order) Runs after `take` or `confirm` if the order is now booked.
@@ -70,7 +70,8 @@
 --- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
 ---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the order if it still has places.
 ---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
----@field split? OrderHook Runs when an order is split. `other` is the new order.
+---@field split? fun(tx: Tx, order: Order, gone: Place[], other: Order) Runs when an order is split. `other` is the new
+--- order.
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
 ---@field pay? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a payment is recorded.
 ---@field refund? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a refund is recorded as owed or as made.
@@ -79,7 +80,7 @@
 --- own data, and returns true if there was any.
 
 --- A fee, discount or tax that appears as a line of each order. It has either `price` or `percent`.
----@class Charge
+---@class Charge: Closed
 ---@field text string The name on the bill, up to 60 bytes. It must be unique among the charges.
 ---@field price? integer A fixed amount. A negative amount is a discount.
 ---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
@@ -92,7 +93,7 @@
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
 --- The argument of `rule`. It needs `seat`, `check` or both.
----@class RuleSpec
+---@class RuleSpec: Closed
 ---@field name? string The name that rejections and dry runs report.
 ---@field code? string The error code of a rejection. The default is `"DENIED"`.
 ---@field message? string The message of a rejection. The word `SEAT` is replaced by the seat's label.
@@ -106,7 +107,7 @@
 --- reject it, it calls `deny` or returns nil and a rejection.
 
 --- An argument or option of a command, such as `{ "seats", "seat", many = true }`.
----@class ArgumentSpec
+---@class ArgumentSpec: Closed
 ---@field [1] string The name.
 ---@field [2] string|string[] The type: `string`, `int`, `bool`, `json`, `duration`, `time`, `money`, `event`, `seat`,
 --- `order`, `chart`, `customer`, `category`, `node`, `file` or `one_of`. A list of strings means one of those strings.
@@ -123,13 +124,15 @@
 --- `tx` in a policy, and the command context in a node script.
 
 --- The argument of `command`.
----@class CommandSpec
+---@class CommandSpec: Closed
 ---@field name string The command's name. Scripts call it with underscores in place of hyphens.
 ---@field aliases? string[] Other names for the command.
 ---@field kind? "transaction"|"node" Whether the command runs in a transaction or in a node script. A policy can define
 --- only transaction commands.
 ---@field group? string The heading under which `help` lists the command. The default is `"other"`.
 ---@field access? "public"|"client"|"operator"|"admin" The access level that it requires. The default is `"client"`.
+---@field staff_role? "door"|"cashier"|"manager"|"none" The lowest staff role that may run it. The default follows from
+--- `access`.
 ---@field read? "local"|"linearizable" Marks the command as read-only and selects its consistency.
 ---@field summary? string A one-line description for `help`.
 ---@field example? string An example command line for `help`.
@@ -142,14 +145,15 @@
 ---@field guest? GuestDeclaration|false Lets guests of the shop call a transaction command.
 ---@field args? ArgumentSpec[] The positional arguments.
 ---@field options? ArgumentSpec[]|table<string, table> The `--name` options, as an ordered list or a table by name.
----@field run fun(tx: Tx, req: Request): any Runs the command and returns its response. To reject the request, it calls
---- `deny` or returns `nil, message, code`.
----@field again? fun(tx: Tx, req: Request): any Builds the response to a repeated request ID whose first request
+---@field run fun(tx: Tx, req: Request): any, ... Runs the command and returns its response. To reject the request, it
+--- calls `deny` or returns `nil, message, code`.
+---@field again? fun(tx: Tx, req: Request): any, ... Builds the response to a repeated request ID whose first request
 --- created no order.
 
 --- A command's arguments and options, by name. The values are already resolved: for example, an `event` argument is
 --- an `Event`, and a `seat` argument is a `Place`.
 ---@class Request
+---@field [string] any The value of the argument or option with this name.
 
 --- The global `json`, which policies and scripts both have. Integers stay integers, null is nil, empty lists stay
 --- lists, and keys are encoded in sorted order.
@@ -157,4 +161,6 @@
 ---@field encode fun(value: any): string Encodes a value as JSON.
 ---@field decode fun(text: string): any, string?, string? Decodes JSON text. If the text is invalid, it returns nil, a
 --- message and `"BADARG"`.
----@field list fun(t: table): table Marks a table as a list, so that it is encoded as `[]` when it is empty.
+---@field list fun(t?: table): table Marks a table, or a new one, as a list, so that it is encoded as `[]` when it is
+--- empty.
+---@field is_list fun(t: table): boolean Returns whether a table is encoded as a list.

@@ -12,6 +12,12 @@
 ---@field type string|nil The ticket type, such as `child` in `A1=child`.
 ---@field count integer The number of places. It is 1 for a seat.
 ---@field price integer In an order, the total price of all `count` places.
+---@field accessible boolean As in `Seat`. This and the next five fields exist only for a numbered seat.
+---@field companion boolean As in `Seat`.
+---@field restricted boolean As in `Seat`.
+---@field section string As in `Seat`.
+---@field row Row As in `Seat`.
+---@field position integer As in `Seat`.
 ---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
 ---@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use
 --- `order.ticket_answers`.

@@ -3,7 +3,7 @@
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
 ---@type Json
-json = {}
+json = nil
 
 --- Creates a policy. The file `policy.lua` must return the result.
 ---@param spec PolicySpec The policy's settings.

@@ -1,0 +1,86 @@
+--- Builds the files with which lua-language-server checks a user's policy, plugin or script (docs/guides/editor.md).
+--- They are the annotation files, the sources of the modules that users can require, and the types of the commands.
+local lua_types = require "node.api.lua_types"
+
+local M = {}
+
+--- The folder that holds the types. It is hidden, so that it does not become part of a policy or a plugin.
+M.FOLDER = ".usher"
+
+M.SETTINGS = [[
+{
+    "runtime.version": "Lua 5.4",
+    "runtime.special": { "deny": "error" },
+    "workspace.library": [".usher", "${3rd}/busted/library", "${3rd}/luassert/library"],
+    "workspace.ignoreDir": [".usher"],
+    "workspace.checkThirdParty": false
+}
+]]
+
+--- The files that declare the globals of each kind of folder.
+local GLOBALS = {
+    policy = { "usher/types/policy_globals" },
+    script = { "node/script_types" },
+    plugin = { "usher/types/policy_globals", "node/script_types", "node/plugin_types" },
+}
+
+--- Returns the files that only scripts and plugins need, and that are not among the sources.
+---@param commands table[] The definitions, as the command `commands` lists them.
+---@return table<string, string> files The text of each file by path.
+function M.generated(commands)
+    return { ["usher/types/commands.lua"] = lua_types.text(commands),
+        ["usher/script.lua"] = "---@meta\n---@type ScriptModule\nlocal script\nreturn script\n" }
+end
+
+--- Adds the comment blocks of a source file that declare a class or an alias to `blocks`, by its name.
+local function add_declarations(blocks, source)
+    local lines = {}
+    for line in (source .. "\n\n"):gmatch "(.-)\n" do
+        if line:find "^%-%-%-" then
+            lines[#lines + 1] = line
+        elseif lines[1] then
+            local block = table.concat(lines, "\n")
+            local name = block:match "%-@class (%u%w*)" or block:match "%-@alias (%u%w*)"
+            if name then blocks[name] = block end
+            lines = {}
+        end
+    end
+end
+
+--- Returns the declarations from `blocks` that the annotations in `files` refer to, directly or indirectly.
+local function referenced_declarations(files, blocks)
+    local found = {}
+    local function follow(text)
+        for annotation in text:gmatch "%-%-%-@([^\n]*)" do
+            for name in annotation:gmatch "%f[%w_.]%u%w*" do
+                local block = blocks[name]
+                blocks[name], found[#found + 1] = nil, block
+                if block then follow(block) end
+            end
+        end
+    end
+    for _, text in pairs(files) do follow(text) end
+    table.sort(found)
+    return "---@meta\n\n" .. table.concat(found, "\n\n") .. "\n"
+end
+
+--- Returns the contents of M.FOLDER.
+---@param kind "policy"|"plugin"|"script"
+---@param sources table<string, string> The built-in files, by their path below lua/ without the extension.
+---@param commands table[] The definitions, as the command `commands` lists them.
+---@return table<string, string> files The text of each file by path.
+function M.files(kind, sources, commands)
+    local files, blocks = kind == "policy" and {} or M.generated(commands), {}
+    for name, text in pairs(sources) do
+        if name:find "^engine/[^/]*$" then
+            add_declarations(blocks, text)
+        elseif name:find "^usher/" and name ~= GLOBALS.policy[1] then
+            files[name .. ".lua"] = text
+        end
+    end
+    for _, name in ipairs(GLOBALS[kind]) do files["usher/types/" .. name:match "[^/]*$" .. ".lua"] = sources[name] end
+    files["usher/types/engine.lua"] = referenced_declarations(files, blocks)
+    return files
+end
+
+return M

@@ -1,0 +1,103 @@
+--- Generates the LuaCATS annotations for `usher.COMMAND` from the definitions of the commands and their responses.
+--- The names of the generated types start with `usher.`, because a policy's `Order` differs from a response's.
+local schema = require "node.api.schema"
+local types = require "node.api.types"
+
+local M = {}
+
+local RESPONSE_WORDS = { time = "integer", money = "integer", null = "nil", ErrorCode = "string" }
+
+--- The Lua values that each type of argument accepts. Other types accept a string or an integer.
+local ARGUMENT_TYPES = { bool = "boolean", json = "any", int = "integer", money = "integer", seat = "string|table",
+    duration = "string|number", string = "string|number" }
+
+local COMMON_OPTIONS = [[
+--- The options that all commands accept. Elements without a name are positional arguments.
+---@class usher.Arguments: Closed
+---@field [integer] any
+---@field request? string An ID that makes it safe to repeat a write.
+---@field dry_run? boolean Evaluate the request without changing anything.
+---@field min_index? integer Wait until the node has applied this log index.
+---@field local? boolean Read the node's data without waiting, even if it is stale.
+---@field linearizable? boolean Check with the leader that the data is current.
+]]
+
+--- Converts a type expression of schema.lua to LuaCATS.
+local function lua_type(expression)
+    return (expression:gsub("('?)([%w_ .-]+)", function(quote, word)
+        if quote ~= "" then return nil end
+        local space, name = word:match "^( *)(.*)$"
+        return space .. (RESPONSE_WORDS[name] or name:find "^%u" and "usher." .. name or name)
+    end))
+end
+
+local function one_line(text) return ((text or ""):gsub("%s+", " ")) end
+
+--- Returns the annotation of a field. `public` keeps a name such as `private` from being read as a keyword.
+local function field(name, kind, description)
+    local plain, optional = name:match "^(.-)(%??)$"
+    if not plain:find "^[%a_][%w_]*$" and plain ~= "[string]" then name = ("[%q]%s"):format(plain, optional) end
+    return ("---@field public %s %s # %s"):format(name, kind, one_line(description))
+end
+
+--- Appends the class or alias of a response type.
+---@param lines string[]
+---@param declaration ApiType
+local function add_response(lines, declaration)
+    lines[#lines + 1] = "--- " .. one_line(declaration.description)
+    if declaration.is then
+        lines[#lines + 1] = ("---@alias usher.%s %s\n"):format(declaration.name, lua_type(declaration.is))
+        return
+    end
+    lines[#lines + 1] = "---@class usher." .. declaration.name
+    for _, one in ipairs(schema.fields(declaration)) do
+        local is_prefix = one[1]:find "%*$"
+        lines[#lines + 1] = field(is_prefix and "[string]" or one[1], is_prefix and "any" or lua_type(one[2]), one[3])
+    end
+    lines[#lines + 1] = ""
+end
+
+local function argument_type(argument)
+    local kind = ARGUMENT_TYPES[argument.type] or "string|integer"
+    if argument.choices then kind = '"' .. table.concat(argument.choices, '"|"') .. '"' end
+    local is_list = argument.many or argument.value:find("[,", 1, true)
+    return is_list and kind ~= "any" and ("%s|(%s)[]"):format(kind, kind) or kind
+end
+
+--- Appends the class of a command's arguments, and its function under each of its names.
+local function add_command(lines, command)
+    local class = "usher.arguments." .. command.name:gsub("-", "_")
+    local response = command.response and lua_type(command.response) or "any"
+    lines[#lines + 1] = ("---@class %s: usher.Arguments"):format(class)
+    for _, argument in ipairs(command.args) do
+        lines[#lines + 1] = field(argument.name:gsub("-", "_") .. "?", argument_type(argument), argument.help)
+    end
+    for _, name in ipairs { command.name, table.unpack(command.aliases or {}) } do
+        lines[#lines + 1] = name:find "^%a[%w_-]*$" and ([[
+
+--- %s
+---
+--- `%s`
+---@param arguments? %s
+---@return %s|nil response
+---@return string? message
+---@return string? code
+---@return string? hint
+---@overload fun(first: string|number, ...: any): (%s|nil), string?, string?, string?
+usher[%q] = function(arguments) end
+]]):format(one_line(command.description or command.summary), command.usage, class, response, response,
+            (name:gsub("-", "_"))) or nil
+    end
+end
+
+--- Returns a file of annotations.
+---@param commands table[] The definitions, as the command `commands` lists them.
+---@return string
+function M.text(commands)
+    local lines = { "---@meta\n--- The built-in commands and their responses.\n", COMMON_OPTIONS }
+    for _, declaration in ipairs(types) do add_response(lines, declaration) end
+    for _, command in ipairs(commands) do add_command(lines, command) end
+    return table.concat(lines, "\n")
+end
+
+return M
