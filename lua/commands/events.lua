@@ -64,11 +64,12 @@ local function resolve_start(attributes)
     local named = select(2, time_zone.split(start))
     if not written and named and named:find "/" then check_zone("start", named) end
     if not written then deny_start(start) end
+    ---@cast written -nil
     attributes.zone = attributes.zone or written.zone
     local zone = written.zone or written.is_local and attributes.zone
     if not zone then return end
     check_zone("zone", zone)
-    local time = time_zone.resolve(start, zone)
+    local time = assert(time_zone.resolve(start, zone))
     if time.skipped then
         deny { code = "BADARG", message = ("the attribute start, '%s', does not exist in %s"):format(start, zone),
             hint = "the clocks go forward at that time; choose a time before or after the change" }

@@ -20,7 +20,9 @@ end
 
 --- Returns the payment attempt with this ID, or rejects the request.
 local function find_attempt(tx, id)
-    return attempts.find(tx, id) or reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, 64))
+    local attempt = attempts.find(tx, id)
+    if not attempt then reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, 64)) end
+    return attempt
 end
 
 --- Rejects the request if a guest sent it, or if the cluster cannot store attempts yet.

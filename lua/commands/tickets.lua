@@ -22,7 +22,7 @@ end
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets
-    local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order))
+    local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order)) or {}
     for i, ticket in ipairs(tickets) do ticket.admitted = entries[i] ~= nil end
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end

@@ -50,12 +50,13 @@ local function several_events(places)
 end
 
 --- Formats a value as the text of one cell.
+---@return string
 local function cell(context, key, value)
     if value == nil then return "" end
     if type(value) == "number" and is_time(context, key) and value > 1e11 then
         local whole = value // 1000
-        if context.piped then return os.date("!%Y-%m-%dT%H:%M:%SZ", whole) end
-        local offset = os.date("%z", whole):gsub("(%d%d)$", ":%1") -- the form that commands accept
+        if context.piped then return tostring(os.date("!%Y-%m-%dT%H:%M:%SZ", whole)) end
+        local offset = tostring(os.date("%z", whole)):gsub("(%d%d)$", ":%1") -- Commands accept this form.
         return os.date("%Y-%m-%dT%H:%M:%S", whole) .. (offset == "+00:00" and "Z" or offset)
     end
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end

@@ -186,7 +186,7 @@ function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
     local words, list = M.words(line), positionals_of(definition)
-    return typed_lines.file(line, math.tointeger(tonumber(from)), word_at, function(i)
+    return typed_lines.file(line, assert(math.tointeger(tonumber(from))), word_at, function(i)
         local positionals, _, waiting = given(definition, words, i - 1)
         return waiting or list[math.min(positionals + 1, #list)]
     end)

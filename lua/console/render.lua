@@ -311,6 +311,8 @@ local function list_table(context, rows, columns)
 end
 
 --- Formats any response for people to read, choosing the layout by its shape.
+---@return string text
+---@return string? note
 local function as_table(context, value, columns)
     if type(value) == "string" then return prose(context, value) end
     if value == nil then return "nil" end
@@ -383,7 +385,7 @@ end
 ---@return string? note a message for stderr, which is not part of the data
 function M.render(text, value, columns, context)
     if context.format == "json" then return text end
-    if context.format == "lua" then return as_lua(value, "") end
+    if context.format == "lua" then return (as_lua(value, "")) end
     -- Text with a byte order mark is a finished CSV file, which must not be wrapped or quoted.
     if type(value) == "string" and value:find "^\u{FEFF}" then
         return (value:gsub("\n$", ""):gsub("[^%C\r\n\t]", "?"))

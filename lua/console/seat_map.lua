@@ -195,7 +195,7 @@ local function sections_of(rows)
 end
 
 --- Draws the whole map.
----@param context { width: integer, colour: boolean }
+---@param context { width: integer, colour: boolean, piped?: boolean }
 ---@param value table the response of `seats EVENT --full`
 ---@param changed table<string, boolean>? the seats to highlight
 ---@return string[] lines

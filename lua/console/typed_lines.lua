@@ -39,7 +39,8 @@ local IDS = { customer = true, event = true, order = true, seat = true, node = t
 ---@return string? argument including its @
 ---@return string? position its start, the position after it, and "id" if it may be literal or "text" if not
 function M.file(line, from, word_at, argument_at)
-    local at, i = 1, 0
+    local i = 0
+    local at = 1 ---@type integer?
     while true do
         at = line:find("%S", at)
         if not at then return nil end

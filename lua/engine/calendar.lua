@@ -39,6 +39,11 @@ end
 ---@return integer days
 function M.month_days(year, month) return M.days(year, month + 1, 1) - M.days(year, month, 1) end
 
+--- Converts text that consists of digits to a number.
+---@param digits string
+---@return integer
+local function integer(digits) return tonumber(digits, 10) end
+
 --- Parses a UTC offset such as "+03:00", "+0300" or "+03" into seconds. Returns nil if it is invalid.
 local function parse_offset(text)
     local sign, hours, minutes = text:match "^([+-])(%d%d):?(%d%d)$"
@@ -60,12 +65,12 @@ local function parse_seconds_and_offset(text)
     if found then
         second, text = found, rest
         local fraction, after_fraction = text:match "^[%.,](%d+)(.*)$"
-        if fraction then ms, text = math.tointeger((fraction .. "00"):sub(1, 3)), after_fraction end
+        if fraction then ms, text = integer((fraction .. "00"):sub(1, 3)), after_fraction end
     end
-    if text == "" then return math.tointeger(second), ms, false end
+    if text == "" then return integer(second), ms, false end
     local offset = (text == "Z" or text == "z") and 0 or parse_offset(text)
     if not offset then return nil end
-    return math.tointeger(second), ms, offset
+    return integer(second), ms, offset
 end
 
 --- Parses "2026-05-01", "2026-05-01 10:00", or an RFC 3339 time such as "2026-05-01T10:00:30.250+03:00".
@@ -78,6 +83,7 @@ end
 function M.parse(text)
     local year, month, day, rest = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)(.*)$"
     if not year then return nil end
+    ---@type string, string, integer?, integer?, integer|false|nil
     local hour, minute, second, ms, offset = "0", "0", 0, 0, false
     if rest ~= "" then
         hour, minute, rest = rest:match "^[Tt ](%d%d):(%d%d)(.*)$"
@@ -85,9 +91,10 @@ function M.parse(text)
         second, ms, offset = parse_seconds_and_offset(rest)
         if not second then return nil end
     end
-    local y, m, d = math.tointeger(year), math.tointeger(month), math.tointeger(day)
-    local h, min = math.tointeger(hour), math.tointeger(minute)
-    if m < 1 or m > 12 or d < 1 or d > M.month_days(y, m) or h > 23 or min > 59 or second > 59 then return nil end
+    local y, m, d = integer(year), integer(month), integer(day)
+    local h, min = integer(hour), integer(minute)
+    if m < 1 or m > 12 or d < 1 or d > 28 and d > M.month_days(y, m) then return nil end
+    if h > 23 or min > 59 or second > 59 then return nil end
     return M.days(y, m, d) * 86400 + h * 3600 + min * 60 + second - (offset or 0), offset ~= false, ms > 0 and ms or nil
 end
 

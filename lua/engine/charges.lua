@@ -50,7 +50,7 @@ end
 function M.read(list)
     if list == nil then return {} end
     if type(list) ~= "table" then return nil, ("expected a list of charges, not a %s"):format(type(list)) end
-    if list.text ~= nil then return nil, "this is one charge, not a list: { { text = ... } }" end
+    if rawget(list, "text") ~= nil then return nil, "this is one charge, not a list: { { text = ... } }" end
     local out, seen, count = {}, {}, 0
     for _ in pairs(list) do count = count + 1 end
     if count ~= #list then return nil, "expected a list without named keys or nil entries" end

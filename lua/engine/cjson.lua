@@ -1,5 +1,10 @@
 --- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library, which counts time and
 --- memory and gives the same text on every node. docs/guides/scripts.md lists the differences from lua-cjson.
+
+--- Both functions have a second parameter, which only this module uses.
+---@type { encode: (fun(value: any, settings: table): string), decode: function, [string]: any }
+local json = json
+
 local NULL = json.decode("null", true)
 local INT_MAX = (1 << 31) - 1
 
@@ -86,6 +91,7 @@ local DECODER_DEPTH_MAX = 64
 ---@return table cjson
 local function new_instance()
     local settings = default_settings()
+    ---@type table<string, any>
     local M = { _NAME = "cjson", _VERSION = "2.1.0", null = NULL }
     for name in pairs(SETTERS) do M[name] = setter(name, settings) end
 

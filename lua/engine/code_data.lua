@@ -223,7 +223,7 @@ end
 function M.set(tx, text, spec)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
-    if not code then deny { code = "BADARG", message = problem } end
+    if not code then deny { code = "BADARG", message = tostring(problem) } end
     if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
         deny { code = "CONFLICT", message = "no event accepts codes",
             hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
@@ -235,7 +235,7 @@ function M.set(tx, text, spec)
             hint = "create another code" }
     end
     tx:set(M.PREFIX .. name, code)
-    return M.describe(tx, name)
+    return (assert(M.describe(tx, name)))
 end
 
 --- Deletes a stored code. Its counters stay, because orders may still use it. Returns whether it existed.

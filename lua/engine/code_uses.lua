@@ -335,7 +335,7 @@ local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
     local valid = card and card.kind == "gift-card" and not (card.to and tx.now >= card.to)
         and not event_problem(tx, use.code, card, order.seats)
-    return valid and gift_cards.pay(tx, order, use.code, card) or not is_new
+    return card and valid and gift_cards.pay(tx, order, use.code, card) or not is_new
 end
 
 -- Applies the request's codes to an order that was created, moved or confirmed, and updates the counters of all its

@@ -29,6 +29,7 @@ function M.time(what, text, zone)
         reject("the clocks go forward at that time; choose a time before or after the change",
             "%s: %s does not exist in %s", what, text, time.zone or zone)
     end
+    ---@cast time ParsedTime
     return time.ms
 end
 

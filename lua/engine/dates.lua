@@ -30,7 +30,7 @@ local function seconds_of(date)
 end
 
 --- Creates the two conversion functions.
----@param options { now?: fun(): integer, time?: string, date?: string, depth?: integer }
+---@param options { now?: (fun(): integer), time?: string, date?: string, depth?: integer }
 --- `now` supplies the default timestamp. `time` and `date` are the functions' names in error messages. `depth` is the
 --- number of wrapper functions between them and the user's code, so that errors report the user's line.
 ---@return fun(date: string|table, zone?: string): integer ms_of
@@ -72,7 +72,7 @@ function M.new(options)
         if type(ms) ~= "number" or math.abs(ms) > 1e15 then
             error((options.date or "date") .. " expects milliseconds since 1970 and an optional zone", author)
         end
-        local rules, seconds = zone_named(zone, author), math.tointeger(ms // 1000)
+        local rules, seconds = zone_named(zone, author), math.floor(ms // 1000)
         if rules then seconds = seconds + time_zone.offset(rules, seconds) end
         local days = seconds // 86400
         local year, month, day = calendar.date(days)

@@ -38,7 +38,7 @@ function M.keep(tx, event, labels, before_ms)
     for _, label in ipairs(labels) do
         local seat = event:seat(label)
         if seat and seat.status == "free" then free[#free + 1] = seat end
-        if seat and seat.status == "free" or is_house_seat(seat) then
+        if seat and (seat.status == "free" or is_house_seat(seat)) then
             seats[seat.label] = before_ms
         else
             skipped[#skipped + 1] = label

@@ -302,7 +302,7 @@ end
 --- Marks `list` as a JSON list. If it was truncated, appends a row with the command that fetches the next page.
 ---@param list table At most LIST_MAX rows.
 ---@param more boolean
----@param command string The command line for the next page.
+---@param command? string|false The command line for the next page.
 ---@return table
 function M.list(list, more, command)
     json.list(list)
@@ -313,7 +313,7 @@ end
 --- Returns the text of the option `name` unchanged. Rejects the request if it is given but is not a JSON object.
 ---@param text string|nil
 ---@param name string
----@return string|nil
+---@return any text
 function M.object_text(text, name)
     if text ~= nil and not text:find("^%s*{") then
         deny { code = "BADARG", message = ("--%s must be a JSON object, such as {\"a\":1}"):format(name) }

@@ -122,7 +122,7 @@ function M.update_lock(tx, order, retry_ms)
     local is_due = (is_held or order.status == "booked") and order.balance > 0
     tx:set_order_field(order, "payment_lock",
         locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry or nil } or nil)
-    if is_held then
+    if own_expiry then
         local retry_until = math.min(order.expires_at, tx.now + (retry_ms or RETRY_MS))
         local expires_at = math.max(own_expiry, locked_until or retry_until)
         if expires_at ~= order.expires_at then tx:extend(order, expires_at, { rules = false }) end

@@ -107,7 +107,7 @@ local function read_rules(list)
         local ok, one = pcall(policy.rule, entry)
         if not ok then fail("rules[%d]: %s", i, tostring(one)) end
         if one.overbook then fail("rules[%d]: only a policy's rule can allow overbooking", i) end
-        one.name = one.name or "rule " .. i
+        one.name = one.name or ("rule " .. i)
         out[i] = one
     end
     return out

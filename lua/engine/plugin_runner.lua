@@ -58,6 +58,7 @@ local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep"
 
 --- Runs a plugin's files with the policy VM's globals, and returns its validated definition.
 local function load_definition(name, files)
+    ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
     return plugin.load { name = name, files = files, chunks = M.native.chunks, globals = globals,
@@ -138,7 +139,7 @@ end
 --- a function so that it runs with the plugin's own `tx`.
 local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
-    local out = copy(original)
+    local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
     out.fail = guard(what, function(message) error(message, 0) end)
     local last_ask, last_event, view -- tx:best calls `seat` for many seats with one ask, on which a rule may cache.
@@ -280,7 +281,7 @@ end
 ---@param verb string
 ---@return Rule[]
 function M.add_rules(own, verb)
-    local added = M.rules[verb]
+    local added = M.rules[verb] ---@type table?
     if not added then return own end
     local all = added.after[own]
     if not all then

@@ -6,6 +6,16 @@
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
 
+---@class (partial) Rule
+---@field overbook? boolean Whether the rule lets an area exceed its capacity.
+---@field exempts? boolean Whether `exempt` has any role.
+
+---@class (partial) Settings
+---@field judges table<string, Rule[]> The rules for each verb.
+---@field questions? table[] The validated questions.
+---@field charges? table[]|function The validated charges, or the function that returns them.
+---@field rulesets table<string, Settings>
+
 local M = {}
 
 --- A rejection. A rule or a command passes it to `deny`, or returns it after nil.
@@ -14,7 +24,7 @@ local M = {}
 ---@field message string The reason for the rejection. The word `SEAT` is replaced by the label of `seat`.
 ---@field hint? string Advice on what to do next.
 ---@field otherwise? string A hint that is used only if Usher finds no alternative seats to suggest.
----@field seat? Seat|Area|string The seat or area that caused the rejection, or its label.
+---@field seat? Seat|Area|Place|string The seat or area that caused the rejection, or its label.
 ---@field alternative? (Seat|string)[] Seats to suggest instead. They are suggested only if all rules allow them.
 ---@field rule? string The name of the rule that rejected the request. Usher sets it.
 
@@ -244,7 +254,7 @@ local function rule_list(list, what, level)
         end
         check_called(("%s[%d]"):format(what, i), entry, level + 1)
         local one = M.rule(entry) -- This is a copy, because the same rule may be in several lists.
-        one.name = one.name or "rule " .. i
+        one.name = one.name or ("rule " .. i)
         out[i] = one
     end
     return out
@@ -300,6 +310,7 @@ end
 
 --- Returns spec[key] in milliseconds, or `default` if it is absent. An invalid duration raises an error at stack
 --- `level`.
+---@return integer ms
 local function duration_of(spec, key, default, what, level)
     if spec[key] == nil then return default end
     local ms = M.duration(spec[key])
@@ -330,7 +341,7 @@ for key in pairs(SETTINGS) do POLICY[key] = true end
 local function charge_list(list, what, level)
     if type(list) == "function" then return list end
     local out, problem = charges.read(list)
-    if not out then raise(level + 1, "%s: charges%s%s", what, problem:find "^%[" and "" or ": ", problem) end
+    if problem then raise(level + 1, "%s: charges%s%s", what, problem:find "^%[" and "" or ": ", problem) end
     return out
 end
 

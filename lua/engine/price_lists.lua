@@ -6,6 +6,9 @@
 local policy = require "engine.policy"
 local deny = policy.deny
 
+---@class (partial) Ask
+---@field events? Event[] All events that the request affects.
+
 local M = {}
 
 M.PREFIX = "\1price-list:"
@@ -40,7 +43,7 @@ end
 
 --- Returns a list's entry for a ticket type, or nil.
 ---@param list StoredPriceList
----@param kind string
+---@param kind? string
 ---@return table|nil
 function M.find_type(list, kind)
     for _, one in ipairs(list.types) do

@@ -179,7 +179,7 @@ function M.read(list)
     for i = 1, count do
         local question, problem = read_question(list[i])
         if question and seen[question.name] then problem = "another question has the same name" end
-        if problem then return nil, ("questions[%d]: %s"):format(i, problem) end
+        if problem or not question then return nil, ("questions[%d]: %s"):format(i, problem) end
         out[i], seen[question.name] = question, true
     end
     return out

@@ -135,7 +135,7 @@ M.rule = policy.rule {
         local production = productions.of_event(tx, ask.event)
         local sale = own_restriction(tx, ask.event, production)
         if not sale or sale.state ~= "over" and common.adds_nothing(ask)
-            or sale.state == "presale" and code_data.has(ask, production.presale_code) then
+            or sale.state == "presale" and production and code_data.has(ask, production.presale_code) then
             return true
         end
         return nil, denial_for(ask.event, sale)

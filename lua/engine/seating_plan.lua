@@ -33,6 +33,7 @@ M.SEATS_MAX = report.SEATS_MAX
 ---@field category? string for counted seats
 ---@field first? integer
 ---@field aisles? integer[]
+---@field where? PlanLine|string The row's position in the file.
 
 ---@class Plan
 ---@field rows PlanRow[]

@@ -7,6 +7,14 @@ local M = {}
 
 local function reject(message, ...) deny { code = "CONFLICT", message = message:format(...) } end
 
+--- Returns the order that a part of an attempt pays, or rejects the request.
+---@return Order
+local function order_of(tx, part)
+    local order = tx:order(part.order)
+    if not order then reject("order %s no longer exists", part.order) end
+    return order
+end
+
 --- Books an expired hold again with the codes that it had. If the price has changed since, the buyer still pays the
 --- price that they saw.
 local function book_late(tx, order, payment)
@@ -27,7 +35,7 @@ end
 
 --- Pays one order's part of an attempt, and books the order if it is a hold. Rejects it if that is not possible.
 local function pay_part(tx, part, payment)
-    local order = tx:order(part.order) or reject("order %s no longer exists", part.order)
+    local order = order_of(tx, part)
     local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
     if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
     if status == "booked" and order.balance <= 0 then reject("order %s was already paid", order.id) end
@@ -64,7 +72,7 @@ end
 local function owe_refund(tx, attempt, payment)
     local received, parts = attempt.received.amount, attempt.parts
     for _, part in ipairs(received == attempt.amount and parts or { { order = parts[1].order, amount = received } }) do
-        local order = tx:order(part.order) or reject("order %s no longer exists", part.order)
+        local order = order_of(tx, part)
         local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay already owes back anything beyond this.
         local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
         if entry.already then reject("this payment is already recorded for order %s", order.id) end

@@ -32,5 +32,5 @@ every("10s", function()
     local response, message = http { url = url.value, body = { text = text_of(batch) } }
     if response and response.status // 100 == 2 then return end
     for event, count in pairs(batch) do sold[event] = (sold[event] or 0) + count end -- Retry next time.
-    error(message or ("the chat responded with status %d"):format(response.status), 0)
+    error(response and ("the chat responded with status %d"):format(response.status) or message, 0)
 end)

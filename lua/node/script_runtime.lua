@@ -17,6 +17,13 @@ local host = ...
 local dates = require "engine.dates"
 local time_zone = require "engine.time_zone"
 
+---@class (partial) HandlerOptions
+---@field label? string The name under which `scripts` lists a timer of a plugin.
+
+---@class (partial) Context
+---@field resume function Sends the command with which the client can resume a stream.
+---@field frame function Sends a part of a stream.
+
 local M = {}
 
 local function raise_rejection(message, code, hint)

@@ -63,6 +63,7 @@ local function parse_arguments(words, declaration, usage)
             i = i + 1
             text = words[i] or reject(usage, "%s needs a value", name)
         end
+        ---@cast argument table
         values[argument[1]:gsub("-", "_")] = TYPES[argument[2]](text)
             or reject(usage, "%s must be %s", name or label(argument), EXPECTED[argument[2]])
         i = i + 1
@@ -105,17 +106,21 @@ local function header_of(cells, required)
 end
 
 --- Finds the header, which may follow a title. Returns all rows, the header's position, and its columns.
+---@return any[] rows
+---@return integer header
+---@return table<string, integer> columns
 local function find_header(text, required)
     local problem
     for _, separator in ipairs { false, ",", ";", "\t" } do
         local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
         problem = problem or not separator and message
-        for i = 1, math.min(#(rows or {}), 20) do
+        rows = rows or {}
+        for i = 1, math.min(#rows, 20) do
             local columns = header_of(rows[i], required)
             if columns then return rows, i, columns end
         end
     end
-    reject(nil, "%s", problem or "the file needs a header row with the columns " .. table.concat(required, ", "))
+    reject(nil, "%s", problem or ("the file needs a header row with the columns " .. table.concat(required, ", ")))
 end
 
 --- Implements script.rows: parses CSV text into one table per row, keyed by column name. It raises BADARG if a cell in

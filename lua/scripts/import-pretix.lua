@@ -41,8 +41,9 @@ for _, name in ipairs(names) do print(("  %-20s %d"):format(name, seats[name])) 
 for _, note in ipairs(made and made.notes or {}) do print("warning: " .. note) end
 
 if event then
-    made, message, code, hint = usher.add_event { event, chart, currency = currency,
+    local added
+    added, message, code, hint = usher.add_event { event, chart, currency = currency,
         attributes = plan.name and { title = plan.name } }
-    if not made then return nil, message, code, hint end
+    if not added then return nil, message, code, hint end
     print(("event %s is open; next: usher seats %s --full"):format(event, event))
 end

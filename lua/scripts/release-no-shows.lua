@@ -53,7 +53,7 @@ local function read_rows(text, separator, most)
             if start then quoted, after = read_quoted(text, start) end
             -- Text after the closing quote means a stray quote, which may have swallowed whole rows.
             row.damaged = row.damaged or after and not text:find("^ *%f[\0\n" .. separator .. "]", after)
-                and quoted:find "\n"
+                and quoted and quoted:find "\n"
             local rest, stop, next_at = text:match("^([^\n" .. separator .. "]*)(.?)()", after or at)
             row[#row + 1], at = trim((quoted or "") .. rest), next_at
         until stop ~= separator
@@ -195,6 +195,7 @@ end
 local released, seats, failed = 0, 0, 0
 for _, order in ipairs(no_shows) do
     local places, people = places_here(order)
+    ---@type any, string?, string?
     local done, message, code = true, nil, nil
     if yes then done, message, code = cancel(order, places) end
     if done then

@@ -95,12 +95,12 @@ end
 
 --- Encodes bytes as base64 with padding. The encoding of a secret is also a secret.
 ---@param bytes string|Secret The bytes to encode.
----@return string|Secret text The encoded text.
+---@return string text The encoded text.
 function M.base64(bytes) return native.base64(bytes) end
 
 --- Decodes base64 with padding. Decoding a secret gives a secret.
 ---@param text string|Secret The encoded text.
----@return string|Secret|nil bytes The bytes, or nil if the text is malformed.
+---@return string|nil bytes The bytes, or nil if the text is malformed. They are a secret if the text is one.
 function M.from_base64(text) return (native.unbase64(text)) end
 
 --- Encodes bytes as base64 for URLs, which uses `-` and `_` and has no padding.

@@ -10,6 +10,7 @@
 local did_you_mean = require "engine.did_you_mean"
 local policy = require "engine.policy"
 
+---@class Rules
 local M = { time = require("usher.rules.common").time }
 
 for _, part in ipairs { "limits", "hoarding", "neighbours", "places", "window", "prices" } do

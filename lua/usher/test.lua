@@ -12,6 +12,10 @@
 local house = require "usher.test.house"
 local property = require "usher.test.property"
 
+-- The language server's own types for busted lack negations such as `assert.not_equal`.
+---@class (partial) luassert
+---@field [string] function
+
 -- Under plain busted, this searcher lets specs require Usher's modules by their former names.
 table.insert(package.searchers, function(module)
     local name = require("engine.former_names")[module:gsub("%.", "/")]

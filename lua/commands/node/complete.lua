@@ -135,7 +135,7 @@ end
 local function seats_of_order(items, id)
     local order = usher.order { id }
     for _, seat in ipairs(order and order.seats or {}) do
-        if seat.seat then items:add(seat.seat, order.status) end
+        if seat.seat then items:add(seat.seat, order and order.status) end
     end
     return order and order.seats and order.seats[1] and order.seats[1].event
 end
@@ -249,14 +249,15 @@ end
 --- Parses the completed words of a line into positional arguments and options. `waiting` in the result is the option
 --- whose value is being typed, if any.
 local function read_line(command, words)
-    local line = { command = command, positionals = {}, given = {}, options = {}, waiting = nil }
+    local line = { command = command, positionals = {}, given = {}, options = {} }
     for _, argument in ipairs(command.args) do
         if not argument.option then line.positionals[#line.positionals + 1] = argument end
     end
     for i = 2, #words - 1 do
         local word = words[i].text
         if line.waiting then
-            line.options[line.waiting.name], line.waiting = word, nil
+            line.options[line.waiting.name] = word
+            line.waiting = nil
         elseif starts(word, "--") and #word > 2 then
             local name = word:match("^%-%-([^=]+)")
             line.options[name] = word:match("=(.*)") or true

@@ -87,7 +87,7 @@ local function check_lag(members)
         local lag = newest - member.vitals.applied
         if lag > behind then worst, behind = member, lag end
     end
-    if behind > 2000 then
+    if worst and behind > 2000 then
         return row("lag", behind > 100000 and "error" or "warn",
             ("%s is %d entries behind"):format(worst.address, behind),
             "it should catch up automatically; if not, check its disk, its CPU and its log")
@@ -127,7 +127,7 @@ local function check_clocks(members, status)
         local ms = math.abs(member.clock_ms or 0)
         if ms > apart then worst, apart = member, ms end
     end
-    if apart > 1000 then
+    if worst and apart > 1000 then
         return row("clock", apart > 8000 and "error" or "warn",
             ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
             "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")

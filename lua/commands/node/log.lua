@@ -119,6 +119,7 @@ local function log(ctx, req)
         ctx:columns(COLUMNS)
         return follow(ctx, first)
     end
+    ---@cast last -nil
     last = math.min(last, newest)
     local rows, shown = read(first, last)
     if shown < last then rows[#rows + 1] = { more = true, next = ("log %d..%d"):format(shown + 1, last) } end

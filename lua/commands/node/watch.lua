@@ -31,6 +31,7 @@ end
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
+        ---@type string?, any, string?
         local text, index, code = feed:next(0)
         if not text and not code then
             ctx:resume("watch", "--after", tostring(last))

@@ -36,7 +36,7 @@ local function test(webhook)
     local body = json.encode { type = "test", timestamp = timestamp, data = { webhook = name } }
     local id, seconds = "msg_test_" .. at, at // 1000
     local response, message, code, hint, status = http { url = webhook.url, body = body, headers = {
-        ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = seconds,
+        ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = tostring(seconds),
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
     response = response or status and { status = status, body = "" } -- only the status counts, as for real messages

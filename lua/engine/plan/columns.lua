@@ -245,6 +245,7 @@ function M.parse_option(option)
         elseif seen[role] and role ~= "ignore" and role ~= "hall" and role ~= "section" then
             report.reject("--columns", nil, USAGE, "the role '%s' is given twice", role)
         end
+        ---@type any
         local column = right and words.trim(right) or #entries + 1
         column = right and column:find "^[1-9]%d?%d?%d?$" and tonumber(column) or column
         entries[#entries + 1], seen[role] = { role = role, column = column }, true

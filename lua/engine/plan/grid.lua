@@ -23,6 +23,7 @@ local function cell_kinds()
     return setmetatable({}, { __index = function(kinds, text)
         local folded = words.fold(text)
         local runs = not GAPS[folded] and seat_numbers.read(text) or nil
+        ---@type any
         local run = runs and runs[1]
         kinds[text] = { runs = runs, wheelchair = WHEELCHAIR_MARKS[folded], mark = MARKS[folded] and folded,
             kind = (text == "" or GAPS[folded]) and "gap" or MARKS[folded] and "mark"

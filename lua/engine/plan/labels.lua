@@ -16,6 +16,7 @@ local SECTION_BYTES = 24 -- A longer section name is shortened in labels.
 ---@class LabelSeat
 ---@field number string "" if the plan gives none
 ---@field label? string set by M.give()
+---@field aisle_after? boolean
 
 ---@class LabelRow
 ---@field name string "" if the plan gives none; M.give() then sets it
@@ -26,6 +27,10 @@ local SECTION_BYTES = 24 -- A longer section name is shortened in labels.
 ---@field checked? boolean true if the reader has made sure that every seat has a unique number
 ---@field where? PlanLine|string the row's position in the file
 ---@field prefix? string the text before each seat number; set by M.give()
+---@field lines any The line of each seat number, or nil.
+---@field counted? boolean Whether the seats were given as a range or a count.
+---@field drawn? boolean Whether the row comes from a grid.
+---@field explicit_aisles? boolean Whether the plan has a column for aisles.
 
 --- Names each unnamed row by its position in the section, skipping the names that are in use.
 local function name_rows(rows, notes)
@@ -201,8 +206,9 @@ function M.give(rows, taken, notes)
                 report.quote(row.name))
         end
         row.prefix = prefix
-        if type(row.seats) == "table" then
-            for _, seat in ipairs(row.seats) do seat.label = prefix .. seat.number end
+        local seats = row.seats
+        if type(seats) == "table" then
+            for _, seat in ipairs(seats) do seat.label = prefix .. seat.number end
         end
     end
 end

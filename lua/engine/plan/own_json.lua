@@ -27,6 +27,7 @@ local function whole(value)
 end
 
 --- Returns a value of the wanted type, or rejects the plan. Text is normalised.
+---@return any
 local function need(value, wanted, what, ...)
     if wanted == "integer" then value = whole(value) end
     local kind = math.type(value) == "integer" and "integer" or type(value)

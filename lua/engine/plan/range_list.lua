@@ -337,6 +337,7 @@ function M.read(lines, rows, section)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
         local text = words.trim(table.concat(line, "\t"))
+        ---@type table?, boolean?, string?, any, any
         local new_rows, has_section, kind, name, is_comment = read_plain_line(text, line, section), false, nil, nil, nil
         if not new_rows then
             kind, name = words.classify(text)

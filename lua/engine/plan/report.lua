@@ -12,6 +12,7 @@ local QUOTE_BYTES_MAX = 60
 ---@field number integer the line number in the file, from 1
 ---@field sheet? string the name of the workbook's sheet
 ---@field item? boolean true if the line is an item of a JSON list
+---@field total? PlanLine The line of totals that follows this one.
 
 --- A line, a position that is already text (such as "zone Stalls, row 3"), or nil for the whole plan.
 ---@alias PlanPosition PlanLine|string|nil

@@ -13,6 +13,10 @@ local EXAMPLES_MAX = 11
 ---@field seats integer how many seats were added
 ---@field notes PlanReport
 ---@field duplicate_hint fun(line: PlanLine, other: PlanLine): string
+---@field sections table<string, table<string, LabelRow>> The rows of each section by name.
+---@field labels table<string, PlanLine> The line of each label.
+---@field shapes table<string, table> The number of seats with each form of seat number.
+---@field shape_by_number table<string, table> The entry of `shapes` for each seat number.
 local Rows = {}
 Rows.__index = Rows
 

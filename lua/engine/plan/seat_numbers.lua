@@ -203,6 +203,7 @@ function M.scan(tokens, i, mixed)
             return runs, i
         end
         run.aisle_before = previous and (previous.first or run.first or tokens[i] == "|") and true or nil
+        ---@cast after -nil
         runs[#runs + 1], i = run, after
     end
 end
@@ -238,7 +239,7 @@ end
 function M.numbers(run)
     if not run.first then return { run.number } end
     local numbers = {}
-    local format = run.format
+    local format = assert(run.format)
     for n = run.first, run.last, run.step do numbers[#numbers + 1] = format == "%d" and n .. "" or format:format(n) end
     return numbers
 end
@@ -251,7 +252,8 @@ function M.row_range(text)
     local first, last = (#tokens == 1 and tokens[1] or ""):match "^(%w+)%-(%w+)$"
     if not first or not words.is_row_name(first) or not words.is_row_name(last) then return nil end
     if first:find "%d" or last:find "%d" then
-        return first:find "%d" and last:find "%d" and M.numbers(number_range(text, first, last)) or nil
+        local run = first:find "%d" and last:find "%d" and number_range(text, first, last)
+        return run and M.numbers(run) or nil
     end
     local doubled = first:find "^(.)%1$" and last:find "^(.)%1$"
     if #first ~= #last or not doubled and first:sub(1, -2) ~= last:sub(1, -2) then return nil end

@@ -34,6 +34,19 @@ local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list s
 ---@field counts? boolean true if the seat column holds the number of seats in each row
 ---@field is_drawn? boolean true if the current line draws a row of a grid
 ---@field label_form? "lettered"|"dashed" set if every seat is a label such as 1A, or such as 1-12
+---@field row_column? integer
+---@field has_rows? boolean Whether the table names its rows.
+---@field has_seat_column boolean
+---@field has_attributes? integer A column with a property of seats, if there is one.
+---@field filled table<integer, boolean> Whether any line has a value in the column.
+---@field checked table<string, true> The names that have been validated.
+---@field positions table<string, integer> The number of unnamed rows in each section.
+---@field categories table<string, string> The category for each cell's text.
+---@field cleaned table<string, string> The cleaned form of each cell's text.
+---@field row_names table<string, string> The row's name for each cell's text.
+---@field row_ranges table<string, string[]|false> The rows that a range such as A-F stands for.
+---@field parsed table<string, SeatRun[]|false> The seats that each cell's text stands for.
+---@field read_grid? function Reads a line of a grid.
 local Reader = {}
 Reader.__index = Reader
 
@@ -345,7 +358,7 @@ function Reader:read_seats(line)
     for _ = 1, #names do self.notes:count(count) end
     for _, name in ipairs(names) do
         for i, run in ipairs(runs) do
-            local entry = entries and entries[i] or run
+            local entry = entries and entries[i] or run ---@type table
             self:add_run(line, entry.column or column, section, name, run, entry.aisle_before, seats)
             seats[#seats].accessible = entry.accessible
         end

@@ -148,7 +148,8 @@ local function select_lines(lines, layout, notes)
     local data, is_total, heading, unused_heading = {}, total_detector(layout.at), nil, nil
     local names, has_section, headings = layout.names, layout.at.section, {}
     local function drop_unused_heading()
-        if unused_heading then notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading)) end
+        if not (unused_heading and heading) then return end
+        notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading))
         unused_heading = nil
     end
     for i = layout.header + 1, #lines do
@@ -223,7 +224,7 @@ local function fill_merged(data, column, parent, layout, notes)
         if (line[column] or "") ~= "" then
             value = line[column]
         elseif (line[capacity] or "") == "" or (line[layout.at.row] or "") ~= "" then
-            if parent and line[parent] ~= above[parent] then value = "" end
+            if parent and above and line[parent] ~= above[parent] then value = "" end
             for blank = #line + 1, column do line[blank] = "" end
             line[column] = value
         end

@@ -2,6 +2,10 @@
 local report = require "engine.plan.report"
 local words = require "engine.plan.words"
 
+--- Returns the seats of a row, or none if the row only has a count of seats.
+---@return PlanSeat[]
+local function listed_seats(row) return type(row.seats) == "table" and row.seats or {} end
+
 local M = {}
 
 local quote = report.quote
@@ -87,7 +91,7 @@ function M.note(plan, notes)
         use_section(row.section, row)
         local category = row.category
         if category then use_category(category, row) end
-        for _, seat in ipairs(type(row.seats) == "table" and row.seats or {}) do
+        for _, seat in ipairs(listed_seats(row)) do
             if seat.category ~= category then
                 category = seat.category
                 use_category(category, row)
@@ -98,7 +102,7 @@ function M.note(plan, notes)
     note_spellings(sections, "sections", notes)
     note_spellings(categories, "categories", notes)
     note_row_names(plan.rows, notes)
-    if placed and unplaced then
+    if placed and unplaced and unplaced_row then
         notes:note(unplaced_row.where, nil, "seats without x or y are drawn at 0; the first is %s",
             quote(unplaced.label))
     end
@@ -111,7 +115,7 @@ function M.drop_bad_aliases(plan, notes)
     local uses, owners = {}, {}
     local function each_seat(f)
         for _, row in ipairs(plan.rows) do
-            for _, seat in ipairs(type(row.seats) == "table" and row.seats or {}) do f(seat, row) end
+            for _, seat in ipairs(listed_seats(row)) do f(seat, row) end
         end
     end
     each_seat(function(seat)

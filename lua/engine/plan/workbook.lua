@@ -273,7 +273,8 @@ local function read_xlsx(book, unpack, is_wanted)
         if kind == "open" and element == "workbookPr" then
             context.from_1904 = context.from_1904 or is_true(attributes.date1904)
         elseif kind == "open" and element == "sheet" then
-            local part = parts[attributes.id or ""] or zip.damaged("a sheet is missing")
+            local part = parts[attributes.id or ""]
+            if not part then zip.damaged("a sheet is missing") end
             local sheet = book:add_sheet(attributes.name, (attributes.state or "visible") ~= "visible")
             paths[sheet] = part.type == "worksheet" and part.path or nil
         end

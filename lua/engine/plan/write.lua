@@ -21,7 +21,7 @@ function M.csv(plan)
     local rows, lines = {}, {}
     local used = { aisle = true } -- Without this column, gaps in the numbers would be read as aisles.
     for _, row in ipairs(plan.rows) do
-        for _, seat in ipairs(row.seats) do
+        for _, seat in ipairs(row.seats --[[@as PlanSeat[] ]]) do
             rows[#rows + 1] = { section = row.section, row = row.name, seat = seat.label:match "%d+$" or seat.label,
                 label = seat.label, alias = seat.alias, category = seat.category, x = seat.x, y = seat.y,
                 table = seat.table, accessible = seat.accessible, companion = seat.companion,

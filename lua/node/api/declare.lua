@@ -15,7 +15,7 @@ local M = {}
 ---@type ApiType[]
 M.types = {}
 
-local types, section = M.types, nil
+local types, section = M.types, ""
 
 --- Sets the heading under which the manual lists the types that follow.
 ---@param heading string

@@ -18,7 +18,7 @@ local function send(ctx, job)
     local sent, problem, code = mail(message)
     if sent then return end
     -- The relay's reply may repeat the address, and `forget` does not reach the error of a job.
-    problem = ("order %s: %s"):format(job.data.order, (problem:gsub("%S+@%S+", "[address]")))
+    problem = ("order %s: %s"):format(job.data.order, (tostring(problem):gsub("%S+@%S+", "[address]")))
     if PERMANENT_ERRORS[code] then return job:give_up(problem) end
     return nil, problem
 end

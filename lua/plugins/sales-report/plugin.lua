@@ -43,7 +43,7 @@ local function title_of(id)
 end
 
 ---Converts the response of `sales` to the rows of the template.
----@param groups table[]
+---@param groups any The response, which is a list because it is not requested as CSV.
 ---@return { title: string?, tickets: integer, total: string }[]
 local function rows_of(groups)
     local rows = {}

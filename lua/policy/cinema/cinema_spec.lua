@@ -67,7 +67,7 @@ describe("the cinema policy", function()
                 end
                 -- Check only orders that the rules evaluated. A booking may cancel just the adult's seat.
                 for _, id in ipairs(step.judged) do
-                    local order = h:order(id)
+                    local order = assert(h:order(id))
                     if children_alone(order) then return false, order.customer .. "'s children are alone" end
                 end
             end,

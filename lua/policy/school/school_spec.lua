@@ -29,7 +29,7 @@ describe("the school policy", function()
             customers = 300,
             holds = function(h, step)
                 for _, id in ipairs(step.judged) do
-                    local order, students, others = h:order(id), 0, 0
+                    local order, students, others = assert(h:order(id)), 0, 0
                     for _, place in ipairs(order.seats) do
                         if place.type == "student" then students = students + place.count
                         else others = others + place.count end

@@ -21,7 +21,7 @@ describe("the stadium's queue", function()
         h:at "2026-03-02 20:00"
         local admitted, first = 0, 0
         for i = 1, 150 do
-            local at = h:run(("place 1 c%d"):format(i))
+            local at = h:grants(("place 1 c%d"):format(i))
             if at.status == "admitted" then admitted = admitted + 1 end
             if at.status == "admitted" and i <= 100 then first = first + 1 end
         end
@@ -74,7 +74,7 @@ describe("the stadium's queue", function()
         local h = house() -- Before the opening.
         enter(h, "ann", "bob")
         h:grants "forget ann"
-        for _, key in ipairs(h:run "keys queue:") do
+        for _, key in ipairs(h:grants "keys queue:") do
             assert.is_nil(key:find("ann", 1, true))
             assert.not_equal("ann", h:get(key))
         end

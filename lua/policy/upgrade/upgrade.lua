@@ -32,8 +32,9 @@ return command {
                 message = ("no %d seats of %s: %s"):format(#types, req.category, why or "taken") }
         end
         local before = order.price
-        for i, seat in ipairs(seats) do seats[i] = { seat = seat, type = types[i] or nil } end
-        order = tx:reseat(order, seats)
+        local tickets = {}
+        for i, seat in ipairs(seats) do tickets[i] = { seat = seat, type = types[i] or nil } end
+        order = tx:reseat(order, tickets)
         if order.price < before then
             deny { code = "DENIED", message = ("%s costs less than the order's current seats"):format(req.category) }
         end

@@ -87,6 +87,7 @@ local function checkout_details(ctx, req, attempt, orders)
     local seen = {}
     for _, order in ipairs(orders) do
         for _, seat in ipairs(order.seats) do
+            ---@type any
             local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
             seen[seat.event] = true
             if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end

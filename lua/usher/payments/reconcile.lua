@@ -12,7 +12,7 @@ local function ledger_totals(ctx, from)
         local reference = entry.kind == "payment" and entry.method == ctx.name and (entry.reference or "none")
         local id = refunds.provider_reference(reference or entry.kind == "refund" and entry.method == ctx.name
             and entry.payment_reference or nil)
-        if reference and id == reference then
+        if id and id == reference then
             totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
             totals[id].received = totals[id].received + entry.amount
         elseif totals[id] then -- This is a refund, or a payment that reverses a chargeback.

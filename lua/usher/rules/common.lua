@@ -90,6 +90,7 @@ function M.read(rule, spec, kinds, level)
 end
 
 --- Validates and parses one required parameter.
+---@return any
 function M.need(rule, name, kind, value)
     local read = parse_parameter(3, rule, name, kind, value) -- A tail call would change the error's stack level.
     return read
@@ -205,13 +206,13 @@ function M.start_of(event)
         if parsed then return parsed.ms end
         if code == "INTERNAL" then deny_zone(event, message) end
     end
-    start = M.time(start)
-    if not start then
+    local start_ms = M.time(start)
+    if not start_ms then
         policy.deny { code = "CONFLICT",
             message = ("event %s has no attribute that says when it starts"):format(event.id),
             hint = [[set-event EVENT --merge '{"start":"2026-05-01 20:00 Europe/Berlin"}']] }
     end
-    return start
+    return start_ms
 end
 
 --- Returns the same time of day as the event's start, a number of calendar days later in the event's zone.

@@ -2,6 +2,7 @@
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 
+---@class (partial) Rules
 local M = {}
 
 local PAGE = 1000

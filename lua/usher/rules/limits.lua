@@ -3,6 +3,7 @@ local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 local heads = common.heads
 
+---@class (partial) Rules
 local M = {}
 
 local function count_with_is(n) return n == 1 and "1 is" or n .. " are" end
@@ -235,6 +236,7 @@ local function added_per_area(ask, of)
     local function add(places, sign)
         for _, place in ipairs(places) do
             local area = place.event == ask.event and (place.area or of[place.category])
+            ---@type table|false|nil
             local sum = area and known[area.name]
             if area and not sum then
                 sum = { area = area, count = 0 }

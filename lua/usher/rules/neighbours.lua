@@ -2,6 +2,7 @@
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 
+---@class (partial) Rules
 local M = {}
 
 --- Groups seats into blocks of adjacent seats. A block never crosses an aisle, and its seats are in physical order.
@@ -14,9 +15,10 @@ local function adjacent_blocks(seats)
         local before = seat:next(-1)
         if not (before and in_party[before]) then
             local block = {}
-            while seat and in_party[seat] do
-                block[#block + 1] = seat
-                seat = seat:next(1)
+            local member = seat ---@type Seat?
+            while member and in_party[member] do
+                block[#block + 1] = member
+                member = member:next(1)
             end
             blocks[#blocks + 1] = block
         end

@@ -4,6 +4,7 @@ local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local rule = policy.rule
 
+---@class (partial) Rules
 local M = {}
 
 -- ---- Accessible places ------------------------------------------------------------
@@ -145,7 +146,7 @@ end
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.channels(list)
     check_channels(list)
-    local channels, exempt = {}, common.read("channels", { exempt = list.exempt }, {}).exempt
+    local channels, exempt = {}, common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area. `has(channel, place)` tests whether a channel contains it.
     local function open(tx, ask, place, has)

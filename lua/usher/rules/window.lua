@@ -5,6 +5,7 @@ local policy = require "engine.policy"
 local sale_dates = require "engine.sale_dates"
 local rule = policy.rule
 
+---@class (partial) Rules
 local M = {}
 
 -- Parses the parameter `codes` into a map from each code to true, or to a function that returns when it becomes valid.
@@ -68,7 +69,7 @@ function M.window(spec)
     if a and b and b <= a then common.misuse(2, "window: it ends before it begins") end
 
     local function has_code(tx, ask)
-        for code, from in pairs(codes) do
+        for code, from in pairs(codes or {}) do
             if code_data.has(ask, code) and (from == true or tx.now >= from(ask.event)) then return true end
         end
         return false

@@ -107,6 +107,9 @@ local function pick_order(crowd)
 end
 
 -- Picks a place of an earlier order. Returns the order's reference, the place, and a random count up to its size.
+---@return string? reference
+---@return any place
+---@return any count
 local function pick_place(crowd)
     local ref, places = pick_order(crowd)
     if not ref then return nil end
@@ -173,7 +176,7 @@ end
 local function on_part(verb)
     return function(crowd)
         local ref, places = pick_order(crowd)
-        if not ref then return nil end
+        if not (ref and places) then return nil end
         local line, random = { verb, ref }, crowd.random
         local first = random:int(1, #places)
         for i, place in ipairs(places) do

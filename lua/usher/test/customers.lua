@@ -12,6 +12,7 @@ local M = {}
 ---@field orders { ref: string, id: string }[] The orders that are not known to have ended.
 ---@field ref_of table<string, string> The reference, such as "$17", for each order ID.
 ---@field count integer The number of distinct customers so far.
+---@field more function[] The generators of further commands.
 local Customers = {}
 Customers.__index = Customers
 

@@ -16,6 +16,20 @@ local M = { json = json }
 local House = {}
 House.__index = House
 
+---@class (partial) House
+---@field options HouseOptions
+---@field start integer
+---@field bundle? string
+---@field layouts table<string, table>
+---@field order_of_events string[]
+---@field lost table<string, string>
+---@field vm any The policy VM.
+---@field store any The store, whose methods src/policy/trial/house.h describes.
+---@field user table The user who sends commands.
+---@field named table<string, string>
+---@field newest table<string, string>
+---@field script_side? ScriptSide
+
 -- ---- Virtual machines ----------------------------------------------------------------------
 
 local vm_cache = {}
@@ -198,7 +212,7 @@ local function parse_time(value)
 end
 
 --- The argument of `test.house`. At least one of `rows`, `areas` and `charts` is required.
----@class HouseOptions
+---@class HouseOptions: Closed
 ---@field policy? string Lua source, or the path of a file or folder, which is looked up next to the spec first. The
 --- default is the `policy.lua` next to the spec, or else the default policy.
 ---@field plugins? table The plugins to install after the initial orders. Each is the first argument of `house:install`,
@@ -241,7 +255,7 @@ function M.new(options)
         self.vm, why = load_vm(self.bundle, self.policy_version)
         if not self.vm then error("the policy does not load: " .. why, 0) end
     end)
-    if not ok then words.fail(message) end
+    if not ok then words.fail(tostring(message)) end
     return M.fill(self)
 end
 
@@ -293,7 +307,7 @@ end
 ---@return table|nil response The decoded response, or nil if the command was rejected.
 ---@return table|nil rejection The rejection, with `code`, `message`, `hint`, `rule`, `seat` and other fields.
 function House:run(line, options)
-    local list = type(line) == "table" and line or words.split(line)
+    local list = type(line) == "table" and line or words.split(line --[[@as string]])
     local ok, a, b, c, d = self:raw(list, user_of(options))
     if ok then return (json.decode(a)) end
     local rejection = decode_rejection(a, b, c, d)
@@ -465,6 +479,7 @@ function House:refuses(line, want)
         words.fail(failure_report(self, line, "would succeed" .. seats .. ", but should be rejected",
             response.rules))
     end
+    ---@cast rejection -nil
     local wrong = first_mismatch(want, rejection)
     if not wrong and rejection.code == "INTERNAL" and want.code ~= "INTERNAL" then
         wrong = "the cause is an error in the policy"

@@ -7,6 +7,7 @@ local ADMIN = { user = { name = "test", access = "admin" } }
 --- House:run_jobs stops after this many rounds, because handlers that keep enqueuing due jobs would never finish.
 local ROUNDS_MAX = 100
 
+---@class (partial) House
 local House = {}
 
 --- Runs a command in the fixture as an admin and returns its response. A rejection raises an error.
@@ -52,7 +53,7 @@ end
 
 --- Records the outcome of an attempt to run a job, as the leader does.
 ---@param job table A job from `house:jobs`.
----@param outcome? { error: string, last: boolean, repeat_ms: integer } The default is success.
+---@param outcome? { error?: string, last?: boolean, repeat_ms?: integer } The default is success.
 function House:finish_job(job, outcome)
     outcome = outcome or {}
     run(self, { "usher:finish-jobs", json.encode { { queue = job.queue, id = job.id, attempt = job.attempt,

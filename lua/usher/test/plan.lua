@@ -106,7 +106,7 @@ function M.picture(event, asked)
             local gap = (seat.aisle_after and i < #row) and " | " or " "
             signs[#signs + 1] = sign .. gap
             local hit = asked and asked[seat.label]
-            any = any or hit
+            any = any or hit == true
             below[#below + 1] = (hit and "^" or " ") .. (" "):rep(#gap)
         end
         lines[#lines + 1] = form:format(row.name, table.concat(signs)):gsub("%s+$", "")

@@ -5,6 +5,7 @@ local words = require "usher.test.words"
 
 local json = core.json
 
+---@class (partial) House
 local House = {}
 
 --- Returns the files of the plugin in a folder, which is looked up next to the spec first, or nil if there is none.
@@ -58,9 +59,8 @@ function House:install(plugin, settings, secrets)
         line[#line + 1] = name .. "=" .. (type(value) == "table" and json.encode(value) or tostring(value))
     end
     local response, rejection = self:run(line, { user = { name = "test" } })
-    if not response then
-        words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message))
-    end
+    if rejection then words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message)) end
+    ---@cast response -nil
     local side = script_side.of(self)
     side.secrets[response.name] = secrets or side.secrets[response.name]
     side.plugins[response.name] = nil

@@ -48,8 +48,7 @@ local line = { [0] = "usher policy test", "-C", folder, "--pattern=_spec%.lua$",
 line[#line + 1] = root
 rawset(_G, "arg", line)
 
--- luacheck: globals os.exit
-os.exit = function() error("os.exit: a spec must not exit the process", 2) end
+rawset(os, "exit", function() error("os.exit: a spec must not exit the process", 2) end)
 
 -- Let specs require the modules in the policy's folder, as the policy itself does.
 package.path = "./?.lua;" .. package.path

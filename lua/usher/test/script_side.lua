@@ -26,6 +26,17 @@ local DAY_MS = 86400000
 ---@field instance? PluginInstance
 
 ---@class ScriptSide
+---@field house House
+---@field plugins table<string, table> The owner of each loaded plugin.
+---@field secrets table<string, table<string, string>> The secrets of each plugin.
+---@field hosts table<string, table|function> The fake hosts by the start of their URLs.
+---@field fake_commands table<string, function>
+---@field relay? function The fake mail relay.
+---@field responses table<string, table> The stored response for each request ID.
+---@field requests SentRequest[]
+---@field mail SentMail[]
+---@field lines { level: string, text: string }[]
+---@field files table<string, string>
 local Side = {}
 Side.__index = Side
 

@@ -11,6 +11,7 @@ local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
 --- House:advance stops after this many steps, so that a very frequent timer fails the test instead of hanging it.
 local STEPS_MAX = 100000
 
+---@class (partial) House
 local House = {}
 
 -- ---- Routes ----
@@ -99,7 +100,7 @@ function House:request(line, options)
     return serve(instance, position, { method = method, path = path, body = body, raw_query = query,
         raw_headers = headers, address = "192.0.2.1", site = script_side.SITE,
         guest = route.access == "guest" and (user and user.guest or "guest") or nil,
-        user = LEVELS[route.access] > 0 and { name = user.name, access = user.access,
+        user = LEVELS[route.access] > 0 and user and { name = user.name, access = user.access,
             roles = json.list(user.roles or {}) } or nil })
 end
 

@@ -5,7 +5,8 @@ local M = {}
 ---@param line string
 ---@return string[]
 function M.split(line)
-    local out, at = {}, 1
+    local out = {}
+    local at = 1 ---@type integer?
     while true do
         at = line:find("%S", at)
         if not at then return out end
