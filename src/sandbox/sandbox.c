@@ -100,7 +100,8 @@ static int next_interval(const struct sandbox *sb)
 static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 {
     sb->quantum_armed = quantum;
-    lua_sethook(L, budget_hook, LUA_MASKCOUNT, quantum);
+    int debugger_events = sb->on_line != NULL ? LUA_MASKCALL | LUA_MASKLINE : 0;
+    lua_sethook(L, budget_hook, LUA_MASKCOUNT | debugger_events, quantum);
 }
 
 /* Makes the budget hook run more often if sb->quantum has decreased. Lua allows setting a hook at
@@ -150,10 +151,16 @@ static void raise_too_deep(lua_State *L)
 }
 
 /* The Lua count hook. It enforces the budget and the call depth, and yields when the time slice is
- * used up. */
+ * used up. It passes all other events to the debugger's hook. */
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
+    if (ar->event != LUA_HOOKCOUNT) {
+        if (sb->on_line != NULL) {
+            sb->on_line(L, ar, sb->on_line_arg);
+        }
+        return;
+    }
     sb->spent += (uint64_t)sb->quantum_armed;
     if (sb->on_count != NULL) {
         sb->on_count(L, sb->on_count_arg);

@@ -71,6 +71,9 @@ struct sandbox {
      * call stack, but must not raise an error. */
     void (*on_count)(lua_State *L, void *arg);
     void *on_count_arg;
+    /* An optional hook for a debugger, which runs at each call and before each line. */
+    void (*on_line)(lua_State *L, lua_Debug *event, void *arg);
+    void *on_line_arg;
     /* The source for math.random. It returns 0 or raises an error. */
     int (*random)(lua_State *L, uint64_t *out);
     /* The number of live large blocks in each size class. */

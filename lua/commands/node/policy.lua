@@ -2,6 +2,7 @@
 --- replicated state by lua/commands/policies.lua. A bundle arrives here as JSON: the `usher` binary reads the files and
 --- runs their specs first (src/console/programs), while other clients send the JSON themselves.
 local node = ...
+local replay_download = node.require "node.replay_download"
 
 -- ---- Differences ---------------------------------------------------------------------
 
@@ -343,20 +344,33 @@ function verbs.test()
     return fail("specs run on your machine: use `usher policy test PATH`")
 end
 
+--- Rejects `policy debug` and `policy requests` on a node, because the client replays the requests.
+function verbs.debug(req)
+    return fail(("recorded requests are read on your machine: use `usher policy %s`"):format(req.verb))
+end
+verbs.requests = verbs.debug
+
+--- Implements `policy download`, which sends the recorded requests to the debugger.
+function verbs.download(req, ctx) return replay_download(node, ctx, req.words) end
+
 return command {
     name = "policy", kind = "node", group = "policy", access = "admin",
-    since = "0.1.0", response = "PolicyListEntry[]|PolicyVersion|PolicyCheck|Rehearsal|PolicyProfile|string",
+    since = "0.1.0",
+    response = "PolicyListEntry[]|PolicyVersion|PolicyCheck|Rehearsal|PolicyProfile|ReplayDownload|string",
     summary = "Test, deploy, compare and roll back policies",
     example = "policy list",
     description = [[Manages the cluster's policy. `list` lists the stored versions, `show` prints the files of one, and
         `diff` compares two. `check` compiles a policy, and `test` runs its specs. `rehearse` replays recent requests
         against a policy and reports what would change, and `profile` replays them to find its most expensive lines.
-        `deploy` activates a policy, and `rollback` restores an earlier one.
+        `deploy` activates a policy, and `rollback` restores an earlier one. `requests` lists recent requests, and
+        `debug` steps through one of them. Both run in the client, which copies the data with `download`.
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
-        from scripts, it is a JSON object that maps file names to their text, and `test` is not available.]],
+        from scripts, it is a JSON object that maps file names to their text, and `test`, `requests` and `debug` are
+        not available.]],
     args = {
-        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse", "profile" },
+        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse", "profile", "requests",
+            "debug", "download" },
             meta = "VERB", help = "what to do" },
         { "words", "string", many = true, optional = true, meta = "BUNDLE|VERSION",
             help = "a bundle or version numbers, depending on the verb" },

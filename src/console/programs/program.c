@@ -117,7 +117,7 @@ static const struct usage {
     { "config",
       "usher config check|show [PROFILE] [--file config.lua]\n"
       "usher config password         prompt for a password and print its hash for config.lua\n" },
-    { "policy", "usher policy test|check|deploy|diff|rehearse PATH, list, show, rollback   (usher "
+    { "policy", "usher policy test|check|deploy|rehearse PATH, list, rollback, debug   (usher "
                 "policy --help)\n" },
     { "plugin", "usher plugin new|check|test|install FOLDER, list, show, set, rollback...   (usher "
                 "plugin --help)\n" },

@@ -52,6 +52,8 @@ static struct vm_box *vm_check(lua_State *L, int index)
     return b;
 }
 
+struct policy *house_check_policy(lua_State *L, int index) { return vm_check(L, index)->policy; }
+
 /* Returns the open store that is argument 1, or raises an error. */
 static struct store_box *store_check_box(lua_State *L)
 {
@@ -159,9 +161,7 @@ static int store_gc(lua_State *L)
     return 0;
 }
 
-/* Converts the list of strings at `index` to spans, which are valid as long as the list. [-0,
- * +1] */
-static struct span *check_words(lua_State *L, int index, size_t *count)
+struct span *house_check_words(lua_State *L, int index, size_t *count)
 {
     luaL_checktype(L, index, LUA_TTABLE);
     lua_Unsigned n = lua_rawlen(L, index);
@@ -185,10 +185,7 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* Reads the user {name=, access=, staff_role=, roles=, guest=} at `index`. Its strings are valid as
- * long as the table.
- * [-0, +1] */
-static struct policy_user *check_user(lua_State *L, int index)
+struct policy_user *house_check_user(lua_State *L, int index)
 {
     struct user_box *u = lua_newuserdatauv(L, sizeof *u, 0);
     memset(u, 0, sizeof *u);
@@ -322,9 +319,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-/* Pushes true, the JSON and two order IDs for a success. For a rejection, pushes false, the code,
- * message, hint and fields, and whether the command is unknown. */
-static int push_response(lua_State *L, const struct policy_response *a)
+int house_push_response(lua_State *L, const struct policy_response *a)
 {
     lua_pushboolean(L, a->code == 0);
     if (a->code == 0) {
@@ -348,8 +343,8 @@ static int store_run(lua_State *L)
     struct vm_box *vm = vm_check(L, 2);
     lua_Integer now_ms = luaL_checkinteger(L, 4);
     size_t count;
-    const struct span *words = check_words(L, 3, &count);
-    const struct policy_user *user = check_user(L, 5);
+    const struct span *words = house_check_words(L, 3, &count);
+    const struct policy_user *user = house_check_user(L, 5);
     struct error e;
     error_clear(&e);
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
@@ -362,7 +357,7 @@ static int store_run(lua_State *L)
     } else {
         run_request(b, vm->policy, user, (uint64_t)now_ms);
     }
-    return push_response(L, &b->response);
+    return house_push_response(L, &b->response);
 }
 
 /* store:define(vm, name) returns the definition of a transaction command as JSON, or nothing. */
@@ -725,8 +720,7 @@ static int core_reveal(lua_State *L)
     return 1;
 }
 
-/* Registers a metatable that has these methods and is its own __index. */
-static void new_class(lua_State *L, const char *name, const luaL_Reg *methods)
+void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);
     luaL_setfuncs(L, methods, 0);
@@ -746,8 +740,8 @@ int luaopen_usher_house(lua_State *L)
                                           { "source", core_source },
                                           { "reveal", core_reveal },
                                           { NULL, NULL } };
-    new_class(L, VM_NAME, vm_methods);
-    new_class(L, STORE_NAME, store_methods);
+    house_new_class(L, VM_NAME, vm_methods);
+    house_new_class(L, STORE_NAME, store_methods);
     luaL_newlib(L, functions);
     (void)lua_json_open(L, NULL);
     lua_setfield(L, -2, "json");

@@ -28,8 +28,25 @@
 #ifndef USHER_POLICY_HOUSE_H
 #define USHER_POLICY_HOUSE_H
 
-#include <lua.h>
+#include <lauxlib.h>
+
+#include "policy/policy.h"
 
 __attribute__((visibility("default"))) int luaopen_usher_house(lua_State *L);
+
+/* ---- Shared with the debugger's library. All of these MAY_RAISE. ---- */
+
+/* Returns the policy of the VM at `index`. */
+struct policy *house_check_policy(lua_State *L, int index);
+/* Converts the list of strings at `index` to spans, which are valid as long as the list. [-0, +1]
+ */
+struct span *house_check_words(lua_State *L, int index, size_t *count);
+/* Reads the user table at `index`. Its strings are valid as long as the table. [-0, +1] */
+struct policy_user *house_check_user(lua_State *L, int index);
+/* Pushes true, the JSON and two order IDs for a success. For a rejection, pushes false, the code,
+ * message, hint and fields, and whether the command is unknown. Returns the number of values. */
+int house_push_response(lua_State *L, const struct policy_response *a);
+/* Registers a metatable that has these methods and is its own __index. */
+void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods);
 
 #endif

@@ -64,10 +64,10 @@ void diagnostics_free(struct policy *p)
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
-    if (d->in_spec) {
+    if (d->in_spec && !d->is_traced) {
         (void)printf("%.*s\n", SPAN_ARG(line));
     }
-    if (!d->in_response || d->truncated) {
+    if (!(d->in_response || d->is_traced) || d->truncated) {
         return;
     }
     d->truncated = d->printed.len + line.len > PRINTED_BYTES_MAX;

@@ -1,6 +1,6 @@
 /* Collects what helps the author of a policy: the output of `print`, tracebacks, and the cost of
  * each rule. Printed text and tracebacks can reveal a policy's internals, so they are collected
- * only in specs and in an operator's dry runs. */
+ * only in specs, in an operator's dry runs and in the debugger. */
 #ifndef USHER_POLICY_DIAGNOSTICS_H
 #define USHER_POLICY_DIAGNOSTICS_H
 
@@ -15,7 +15,7 @@ void diagnostics_free(struct policy *p);
 /* Returns whether `print` has any effect now. */
 static inline bool diagnostics_wanted(const struct policy *p)
 {
-    return p->diagnostics.in_response || p->diagnostics.in_spec;
+    return p->diagnostics.in_response || p->diagnostics.in_spec || p->diagnostics.is_traced;
 }
 /* Records one line of `print`. */
 void diagnostics_print(struct policy *p, struct span line);

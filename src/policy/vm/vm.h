@@ -57,6 +57,7 @@ struct rule_costs {
 struct diagnostics {
     bool in_spec;     /* The VM belongs to a spec, so `print` writes to standard output. */
     bool in_response; /* The current call is an operator's dry run. */
+    bool is_traced;   /* The debugger collects the printed text (engine/line_trace.h). */
     bool is_sample;   /* The current call is measured for the metrics. */
     bool truncated;   /* `printed` has reached its limit. */
     struct buf printed, traceback; /* Lines, each of which ends with a newline. */

@@ -44,6 +44,15 @@ object("PolicyCheck", "The result of `policy check`.", {
     { "already?", "boolean", "True if these files are already active." },
 })
 
+object("ReplayDownload", "The result of `policy download`. The part `window` has all fields except the last.", {
+    { "start?", "integer", "The index of the snapshot to replay from, or 0 for the empty state." },
+    { "commit?", "integer", "The index of the last entry that this node has applied." },
+    { "zone?", "string", "The time zone of events that have none." },
+    { "now?", "time", "The node's current time." },
+    { "version?", "string", "The node's version of Usher." },
+    { "nodes_missing?", "integer", "For `rejections`, the number of nodes that did not send theirs." },
+})
+
 object("Rehearsal", "How a candidate policy would have decided recent requests.", {
     { "active", "integer", "The active policy version." },
     { "candidate?", "integer", "The candidate's version, if it is a stored one." },

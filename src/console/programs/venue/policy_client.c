@@ -57,6 +57,8 @@ void policy_usage(FILE *out)
         "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
         "       usher policy rehearse PATH|VERSION [--last N | --since T]\n"
         "       usher policy profile [PATH|VERSION] [--last N | --since T]\n"
+        "       usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N]\n"
+        "       usher policy debug REQUEST | ORDER | COMMAND... | PATH | --dap\n"
         "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
         out);
 }
@@ -609,6 +611,12 @@ static bool is_path(const char *word)
     return !text_int64(span_of(word), &number) && word[0] != '{' && word[0] != '-';
 }
 
+/* Returns true for the verbs that download the recorded requests and work on them locally. */
+static bool is_debugger_verb(const char *verb)
+{
+    return strcmp(verb, "debug") == 0 || strcmp(verb, "requests") == 0;
+}
+
 bool policy_is_local(int argc, char **argv)
 {
     return argc == 0 || strcmp(argv[0], "test") == 0 || strcmp(argv[0], "check") == 0;
@@ -626,6 +634,9 @@ int policy_main(const struct console_options *o, int argc, char **argv)
     }
     if (o == NULL) {
         return fail_usage();
+    }
+    if (is_debugger_verb(verb)) {
+        return policy_debug_main(o, argc, argv);
     }
     if (strcmp(verb, "deploy") == 0 && argc > 1 && argv[1][0] != '{') {
         return argv[1][0] == '-' ? fail_usage() : deploy_program(o, argv[1], argc - 2, argv + 2);
@@ -670,6 +681,9 @@ static bool is_policy_line(size_t n, char **words)
     if (n >= 3 && strcmp(words[0], "plugin") == 0) {
         bool installs = strcmp(words[1], "install") == 0 && strchr("{-\"'", words[2][0]) == NULL;
         return installs || plugin_is_local((int)n - 1, words + 1);
+    }
+    if (n >= 2 && strcmp(words[0], "policy") == 0 && is_debugger_verb(words[1])) {
+        return true;
     }
     if (n < 3 || strcmp(words[0], "policy") != 0) {
         return false;

@@ -19,8 +19,6 @@
 
 /* ---- Loading built-in modules ---- */
 
-static int require_built_in(lua_State *L);
-
 /* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has one.
  * Otherwise it pushes nothing and returns false. [-0, +1] */
 static bool push_override(lua_State *L, const char *name)
@@ -61,7 +59,7 @@ static bool push_chunk(lua_State *L, const char *name)
 static void push_globals(lua_State *L)
 {
     lua_newtable(L);
-    lua_pushcfunction(L, require_built_in);
+    lua_pushcfunction(L, spec_host_require);
     lua_setfield(L, -2, "require");
     lua_newtable(L);
     lua_pushglobaltable(L);
@@ -105,9 +103,7 @@ static const char *push_name(lua_State *L, const char *module)
     return name;
 }
 
-/* Returns the built-in module that argument 1 names, or else the result of the standard
- * `require`. */
-static int require_built_in(lua_State *L)
+int spec_host_require(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (!push_module(L, push_name(L, module))) {
@@ -128,15 +124,14 @@ static int search_built_in(lua_State *L)
         lua_pushfstring(L, "no compiled-in file '%s'", name);
         return 1;
     }
-    lua_pushcfunction(L, require_built_in);
+    lua_pushcfunction(L, spec_host_require);
     lua_pushstring(L, name);
     return 2;
 }
 
-/* Inserts search_built_in() before the searchers that look for files, and preloads "usher.house".
- * [-0, +0] */
-static void add_searcher(lua_State *L)
+void spec_host_open(lua_State *L)
 {
+    luaL_openlibs(L);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "searchers");
     for (lua_Integer i = luaL_len(L, -1); i >= 2; i--) {
@@ -168,8 +163,7 @@ static int add_traceback(lua_State *L)
 static int run_protected(lua_State *L)
 {
     const struct test_run *run = lua_touserdata(L, 1);
-    luaL_openlibs(L);
-    add_searcher(L);
+    spec_host_open(L);
     lua_newtable(L);
     for (int i = 1; i < run->argc; i++) {
         lua_pushstring(L, run->argv[i]);

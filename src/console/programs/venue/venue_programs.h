@@ -16,6 +16,17 @@
  * exit the process. */
 int policy_test_main(int argc, char **argv);
 
+struct lua_State;
+/* Prepares a plain Lua state for specs. It opens the standard libraries, lets `require` find the
+ * built-in `usher.*` modules before any files, and preloads "usher.house". MAY_RAISE */
+void spec_host_open(struct lua_State *L);
+/* A Lua function that returns any built-in module, or else the result of the standard `require`. */
+int spec_host_require(struct lua_State *L);
+
+/* Runs `usher policy debug` or `usher policy requests`, whichever argv[0] names, and returns the
+ * exit status. */
+int policy_debug_main(const struct console_options *o, int argc, char **argv);
+
 void policy_usage(FILE *out);
 /* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv);

@@ -1,0 +1,301 @@
+--- Serves one session of the Debug Adapter Protocol on standard input and output, for `usher policy debug --dap`.
+---
+--- The `initialized` event follows the `launch` request, because breakpoints can only be checked against a request. A
+--- local file stands for a file of the policy only if their texts are equal. Otherwise the editor gets the text from
+--- the adapter.
+local core = require "usher.house"
+local native = require "console.debugger.native"
+local text = require "console.debugger.text"
+
+local json = core.json
+
+local THREAD = 1
+local MESSAGE_BYTES_MAX = 1 << 20
+
+---@class DebugAdapter
+---@field output file*
+---@field sequence integer The number of the last message that was sent.
+---@field events table[] The events to send after the current response.
+---@field first_line integer The editor's number for the first line of a file.
+---@field first_column integer
+---@field uses_uris? boolean
+---@field open fun(arguments: table, debug_session: fun(session: DebugSession))
+---@field session DebugSession Set by `launch`.
+---@field launch table The arguments of `launch`.
+---@field stops_at_rejection boolean
+---@field paths table<string, string|false> The local copy of each file, or false if there is none.
+---@field references DebugQuery[] The values that the editor can expand at the current step.
+
+-- ---- Messages ----
+
+--- Reads one request. Returns nil at the end of the input, and raises an error if the input is malformed.
+local function read_request()
+    if not io.stdin:read(0) then return nil end
+    local length
+    for line in io.stdin:lines() do
+        if line == "\r" then break end
+        length = math.tointeger(line:match "^Content%-Length: (%d+)\r$" or "") or length
+    end
+    local ok, request = pcall(json.decode, length and length <= MESSAGE_BYTES_MAX and io.stdin:read(length) or "")
+    if ok and type(request) == "table" and type(request.command) == "string" then return request end
+    text.fail("BADARG", "the input is not a request of the Debug Adapter Protocol")
+end
+
+---@param adapter DebugAdapter
+local function send(adapter, message)
+    adapter.sequence = adapter.sequence + 1
+    message.seq = adapter.sequence
+    local content = json.encode(message)
+    adapter.output:write(("Content-Length: %d\r\n\r\n"):format(#content), content)
+    adapter.output:flush()
+end
+
+local function queue_event(adapter, event, body)
+    table.insert(adapter.events, { type = "event", event = event, body = body })
+end
+
+local function queue_output(adapter, category, output)
+    if output ~= "" then queue_event(adapter, "output", { category = category, output = output }) end
+end
+
+--- Sends the response to a request, and then the queued events. `result` is the body, or the error unless `ok`.
+local function respond(adapter, request, ok, result)
+    local response = { type = "response", request_seq = request.seq, command = request.command, success = ok }
+    if ok then
+        response.body = result
+    else
+        response.message = text.error(result)
+        response.body = { error = { id = 1, format = "{text}", variables = { text = response.message },
+            showUser = request.command == "launch" } }
+    end
+    send(adapter, response)
+    for _, event in ipairs(adapter.events) do send(adapter, event) end
+    adapter.events = {}
+end
+
+-- ---- Sources ----
+
+local function read_file(path)
+    local file <close> = io.open(path, "rb")
+    return file and file:read "a"
+end
+
+--- Returns the path of a local file with the same text as `file`, or false. A plugin's files may lack their prefix.
+local function find_local_copy(adapter, file)
+    local folder = native.absolute_path(adapter.launch.folder or adapter.session.target.folder or ".") or "."
+    for _, name in ipairs { file, file:match "^[^/]+/(.+)$" } do
+        local path = folder .. "/" .. name
+        if read_file(path) == (adapter.session:source(file) or "") then return path end
+    end
+    return false
+end
+
+--- Returns the protocol's `Source` for a file.
+local function source_of(adapter, file)
+    if adapter.paths[file] == nil then adapter.paths[file] = find_local_copy(adapter, file) end
+    local path = adapter.paths[file]
+    if path and adapter.uses_uris then
+        path = "file://" .. path:gsub("[^%w/._~-]", function(byte) return ("%%%02X"):format(byte:byte()) end)
+    end
+    if path then return { name = file, path = path } end
+    for reference, name in ipairs(adapter.session:files()) do
+        if name == file then return { name = file, sourceReference = reference } end
+    end
+end
+
+--- Returns the file that the protocol's `Source` stands for, or nil. Among equal files, the same name is preferred.
+local function file_of(adapter, source)
+    local files = adapter.session:files()
+    if (source.sourceReference or 0) > 0 then return files[source.sourceReference] end
+    local path = source.path or ""
+    if adapter.uses_uris then
+        path = path:gsub("^file://", ""):gsub("%%(%x%x)", function(hex) return string.char(tonumber(hex, 16)) end)
+    end
+    local content, found = read_file(path), nil
+    for _, file in ipairs(files) do
+        if content and adapter.session:source(file) == content and (not found or path:sub(-#file) == file) then
+            found = file
+        end
+    end
+    if found then adapter.paths[found] = path end
+    return found
+end
+
+-- ---- Requests ----
+
+--- Each handler returns the body of its response, or raises an error.
+---@type table<string, fun(adapter: DebugAdapter, arguments: table): table?>
+local handlers = {}
+
+function handlers.initialize(adapter, arguments)
+    adapter.first_line = arguments.linesStartAt1 == false and 0 or 1
+    adapter.first_column = arguments.columnsStartAt1 == false and 0 or 1
+    adapter.uses_uris = arguments.pathFormat == "uri"
+    return { supportsConfigurationDoneRequest = true, supportsStepBack = true, supportsConditionalBreakpoints = true,
+        supportsEvaluateForHovers = true,
+        exceptionBreakpointFilters = { { filter = "rejection", label = "Rejection", default = true } } }
+end
+
+function handlers.threads() return { threads = { { id = THREAD, name = "request" } } } end
+
+function handlers.disconnect() end
+
+--- Sets one breakpoint, and returns the protocol's `Breakpoint` for it.
+local function set_breakpoint(adapter, file, wanted)
+    local session, line = adapter.session, wanted.line - adapter.first_line + 1
+    local result = { verified = false, line = wanted.line }
+    if not file then
+        result.message = "This file differs from the files that the request ran."
+        return result
+    end
+    local condition = wanted.condition ~= "" and wanted.condition or nil
+    local ok, added = pcall(session.add_breakpoint, session, file, line, condition)
+    result.id, result.verified = ok and added.id or nil, ok and session:count_hits(file, line) > 0
+    if not result.verified then result.message = ok and "The request never runs this line." or text.error(added) end
+    return result
+end
+
+function handlers.setBreakpoints(adapter, arguments)
+    local file, results = file_of(adapter, arguments.source), json.list()
+    adapter.session:remove_breakpoints(function(breakpoint) return breakpoint.file == file end)
+    for i, wanted in ipairs(arguments.breakpoints or {}) do results[i] = set_breakpoint(adapter, file, wanted) end
+    return { breakpoints = results }
+end
+
+function handlers.setExceptionBreakpoints(adapter, arguments)
+    adapter.stops_at_rejection = arguments.filters[1] == "rejection"
+end
+
+local STOP_REASONS = { step = "step", breakpoint = "breakpoint", decision = "exception", entry = "entry" }
+
+--- Moves through the request, and queues the events that say what it printed and where it stopped.
+local function move(adapter, motion)
+    local session = adapter.session
+    local from = math.max(session.position, 1)
+    local reason, breakpoint, problem = session:move(motion, adapter.stops_at_rejection and session:decision() or nil)
+    adapter.references = {}
+    queue_output(adapter, "stdout", session:printed(from, session.position))
+    queue_output(adapter, "console", problem and problem .. "\n" or "")
+    if reason == "end" then
+        queue_output(adapter, "console", ("The request was %s\n"):format(session:result()))
+        queue_event(adapter, "terminated")
+        return
+    end
+    queue_event(adapter, "stopped", { reason = STOP_REASONS[reason], threadId = THREAD, allThreadsStopped = true,
+        hitBreakpointIds = breakpoint and { breakpoint.id }, text = reason == "decision" and session:result() or nil })
+end
+
+for command, motion in pairs { stepIn = "step", next = "next", stepOut = "finish", continue = "continue",
+    stepBack = "back", reverseContinue = "reverse" } do
+    handlers[command] = function(adapter)
+        move(adapter, motion)
+        return command == "continue" and { allThreadsContinued = true } or nil
+    end
+end
+
+--- Starts the request. It stops at the first line unless `stopOnEntry` is false or there are breakpoints.
+function handlers.configurationDone(adapter)
+    local session, on_entry = adapter.session, adapter.launch.stopOnEntry
+    if on_entry == nil then on_entry = not session.breakpoints[1] end
+    if on_entry and session:location() then
+        queue_event(adapter, "stopped", { reason = "entry", threadId = THREAD, allThreadsStopped = true })
+    else
+        session.position = 0 -- A breakpoint may be on the first line.
+        move(adapter, "continue")
+    end
+end
+
+function handlers.stackTrace(adapter, arguments)
+    local stack, frames = adapter.session:query {}.stack, json.list()
+    local first = (arguments.startFrame or 0) + 1
+    local last = (arguments.levels or 0) > 0 and math.min(#stack, first + arguments.levels - 1) or #stack
+    for i = first, last do
+        frames[#frames + 1] = { id = i, name = stack[i].name, source = source_of(adapter, stack[i].file),
+            line = stack[i].line + adapter.first_line - 1, column = adapter.first_column }
+    end
+    return { stackFrames = frames, totalFrames = #stack }
+end
+
+function handlers.source(adapter, arguments)
+    local file = file_of(adapter, arguments.source or arguments) or text.fail("NOTFOUND", "there is no such source")
+    return { content = adapter.session:source(file), mimeType = "text/x-lua" }
+end
+
+--- Returns the number with which the editor can request the members that a query lists.
+local function reference_to(adapter, query)
+    table.insert(adapter.references, query)
+    return #adapter.references
+end
+
+function handlers.scopes(adapter, arguments)
+    local function scope(name, hint)
+        return { name = name, presentationHint = hint, expensive = false,
+            variablesReference = reference_to(adapter, { frame = arguments.frameId, scope = name:lower(), path = {} }) }
+    end
+    return { scopes = { scope("Locals", "locals"), scope "Upvalues" } }
+end
+
+function handlers.variables(adapter, arguments)
+    local query = adapter.references[arguments.variablesReference]
+        or text.fail("NOTFOUND", "this variable belongs to an earlier step")
+    local variables = json.list()
+    for i, member in ipairs(adapter.session:query(query).members) do
+        local path = table.move(query.path, 1, #query.path, 1, {})
+        path[#path + 1] = i
+        local nested = { frame = query.frame, scope = query.scope, expression = query.expression, path = path }
+        variables[i] = { name = member.name, value = member.summary, type = member.type,
+            variablesReference = member.expandable and reference_to(adapter, nested) or 0 }
+    end
+    return { variables = variables }
+end
+
+function handlers.evaluate(adapter, arguments)
+    local query = { frame = arguments.frameId or 1, expression = arguments.expression, text = true }
+    local value = adapter.session:query(query)
+    query.text, query.path = nil, {}
+    return { result = value.expandable and value.summary or value.text, type = value.type,
+        variablesReference = value.expandable and reference_to(adapter, query) or 0 }
+end
+
+-- ---- The session ----
+
+local WITHOUT_SESSION = { initialize = true, threads = true, disconnect = true }
+
+--- Runs the handler of a request other than a first `launch`.
+local function handle(adapter, request)
+    local handler = handlers[request.command]
+    if not handler then text.fail("BADARG", ("the request '%s' is not supported here"):format(request.command)) end
+    if not adapter.session and not WITHOUT_SESSION[request.command] then
+        text.fail("CONFLICT", "no request has been launched")
+    end
+    return handler(adapter, request.arguments or {})
+end
+
+--- Handles requests until the editor disconnects. After `launch`, it continues in a nested call, because a spec's
+--- request can only be debugged while that spec runs.
+local function serve(adapter)
+    for request in read_request do
+        if request.command == "launch" and not adapter.session then
+            adapter.launch = request.arguments or {}
+            local _, problem = pcall(adapter.open, adapter.launch, function(session)
+                adapter.session = session
+                queue_output(adapter, "console", table.concat(session:introduction(), "\n") .. "\n")
+                queue_event(adapter, "initialized")
+                respond(adapter, request, true)
+                serve(adapter)
+            end)
+            respond(adapter, request, false, problem)
+        else
+            respond(adapter, request, pcall(handle, adapter, request))
+            if request.command == "disconnect" then return end
+        end
+    end
+end
+
+--- Runs the debug adapter.
+---@param open fun(arguments: table, debug_session: fun(session: DebugSession)) Opens the request that the arguments of
+--- `launch` name, calls `debug_session` and exits the process. It returns only by raising an error.
+return function(open)
+    serve { output = native.take_output(), sequence = 0, events = {}, first_line = 1, first_column = 1, open = open,
+        stops_at_rejection = false, paths = {}, references = {} }
+end

@@ -1,0 +1,143 @@
+--- Prepares a recorded request or a new command for debugging, on a copy of the cluster's state.
+local native = require "console.debugger.native"
+local session = require "console.debugger.session"
+local text = require "console.debugger.text"
+local window = require "console.debugger.window"
+
+local M = {}
+
+local LISTED_MAX = 10
+local LIST_HINT = "`usher policy requests` lists the requests in the replay window"
+
+--- Lists the IDs and commands of some requests in one line.
+---@param requests RecordedRequest[]
+local function list_of(requests)
+    local parts = {}
+    for i = 1, math.min(#requests, LISTED_MAX) do
+        parts[i] = ("%s (%s)"):format(requests[i].id, text.command { requests[i].words[1] })
+    end
+    return table.concat(parts, ", ") .. (#requests > LISTED_MAX and ", ..." or "")
+end
+
+--- Completes a target with the policy and the plugins that are active in its replay.
+---@return DebugTarget
+local function with_policy(target)
+    local version, bundle, plugins, problem = target.owner:policy()
+    local names = {}
+    for _, plugin in ipairs(plugins) do names[#names + 1] = plugin.enabled and plugin.name or nil end
+    table.insert(target.description, ("Policy: version %d%s"):format(version,
+        names[1] and ", with the plugins " .. table.concat(names, ", ") or ""))
+    if problem then table.insert(target.description, "A newer version does not load here: " .. problem) end
+    target.sources, target.folder = session.sources(bundle, plugins), native.absolute_path "."
+    return target
+end
+
+--- Returns the reasons why a replay might differ from a recorded request, the most specific first.
+local function doubts_about(request, is_known_user, node_version)
+    local doubts = {}
+    if not is_known_user then doubts[1] = "The user no longer exists, and is replayed with `client` access." end
+    if request.user == "guest" then doubts[#doubts + 1] = "The customer ID of a guest is not recorded." end
+    if request.code == "INTERNAL" then doubts[#doubts + 1] = "A replay has no limit on CPU time." end
+    doubts[#doubts + 1] = "The policy keeps data in Lua variables between requests, or the user's roles have changed."
+    doubts[#doubts + 1] = ("The leader ran other built-in code than this program: the profile sets `lua`, or the "
+        .. "versions differ (the node runs %s)."):format(node_version)
+    return doubts
+end
+
+--- Rebuilds the state that a request saw, and returns the request as a target.
+---@param downloaded ReplayWindow
+---@param wanted RecordedRequest
+---@return DebugTarget
+local function recorded_target(downloaded, wanted)
+    local replay = downloaded:replay_from(wanted.index)
+    local request = replay:next()
+    while request and request.id ~= wanted.id do request = replay:next() end
+    if not (request and request.rebuilt) then
+        text.fail("CONFLICT", ("request %s cannot be reproduced, because the state that it saw was never committed")
+            :format(wanted.id), "the leader changed at that moment")
+    end
+    local user, is_known_user = window.users(replay)(wanted.user)
+    local target = { owner = replay, doubts = doubts_about(wanted, is_known_user, downloaded.version) }
+    target.description = {
+        ("Request %s: %s"):format(wanted.id, text.command(wanted.words)),
+        ("Recorded: %s at %s%s"):format(wanted.code and "rejected with " .. wanted.code or "accepted",
+            text.time(wanted.time), wanted.user ~= "" and ", sent by " .. wanted.user or ""),
+    }
+    function target.run()
+        local results = { replay:run(user) }
+        local outcome = session.outcome(table.unpack(results, 2))
+        outcome.reproduced = results[1]
+        return outcome
+    end
+    return with_policy(target)
+end
+
+--- Returns the request with an ID such as "812.3" or "812.r1", or the only request of a log entry such as "812".
+---@param id string
+---@return DebugTarget
+function M.request(id)
+    local index = math.tointeger(id:match "^%d+") or math.maxinteger
+    local downloaded = window.download(math.max(index, 1), index)
+    if index <= downloaded.start then
+        text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
+            :format(index, downloaded.start + 1), "try another node with --at, or raise replay_window and replay_bytes")
+    end
+    local all, logged = {}, {}
+    for request in downloaded:requests() do
+        if request.id == id then return recorded_target(downloaded, request) end
+        if request.index == index and not id:find(".", 1, true) then
+            all[#all + 1] = request
+            if not request.id:find "r" then logged[#logged + 1] = request end
+        end
+    end
+    if #logged == 1 or #all == 1 then return recorded_target(downloaded, logged[1] or all[1]) end
+    if all[1] then text.fail("BADARG", ("entry %d has several requests"):format(index), "choose " .. list_of(all)) end
+    return text.fail("NOTFOUND", ("there is no request %s"):format(id), downloaded:warning() or LIST_HINT)
+end
+
+local function contains(list, value)
+    for _, one in ipairs(list) do
+        if one == value then return true end
+    end
+    return false
+end
+
+--- Returns the request that created an order.
+---@param order string
+---@return DebugTarget
+function M.order(order)
+    local downloaded, creator, others = window.download(), nil, {}
+    for request in downloaded:requests() do
+        if not creator and contains(request.orders, order) then
+            creator = request
+        elseif contains(request.words, order) then
+            others[#others + 1] = request
+        end
+    end
+    if not creator then
+        text.fail("NOTFOUND", ("no request in the replay window created the order %s"):format(text.command { order }),
+            others[1] and "these requests name it: " .. list_of(others) or LIST_HINT)
+    end
+    local target = recorded_target(downloaded, creator --[[@as RecordedRequest]])
+    if others[1] then table.insert(target.description, "Other requests for this order: " .. list_of(others)) end
+    return target
+end
+
+--- Returns a command that runs on a copy of the current state.
+---@param words string[]
+---@param name? string The user who sends it. The default is the user who is logged in.
+---@return DebugTarget
+function M.command(words, name)
+    local downloaded = window.download(math.maxinteger)
+    local replay = downloaded:replay_from(downloaded.start + 1)
+    repeat until not replay:next()
+    local user, is_known = window.users(replay)(name or window.call("usher:whoami").name or "")
+    if not is_known then text.fail("NOTFOUND", ("there is no user %s"):format(name)) end
+    return with_policy {
+        owner = replay,
+        description = { "Command: " .. text.command(words), "It runs on a copy of the state, and changes nothing." },
+        run = function() return session.outcome(replay:run_new(words, user, downloaded.now)) end,
+    }
+end
+
+return M

@@ -1,0 +1,145 @@
+--- Parses the arguments of `usher policy debug` and `usher policy requests`, and runs them
+--- (docs/guides/debug-policy.md).
+local adapter = require "console.debugger.adapter"
+local cluster_target = require "console.debugger.cluster_target"
+local native = require "console.debugger.native"
+local request_list = require "console.debugger.request_list"
+local session = require "console.debugger.session"
+local spec_target = require "console.debugger.spec_target"
+local terminal = require "console.debugger.terminal"
+local text = require "console.debugger.text"
+local words = require "usher.test.words"
+
+local exit = os.exit -- The spec runner disables os.exit.
+
+local USAGE = {
+    debug = [[
+usage: usher policy debug REQUEST           a request from `usher policy requests`, or a log index
+       usher policy debug ORDER             the request that created an order
+       usher policy debug [--as USER] COMMAND ARG...
+                                            a new command, on a copy of the current state
+       usher policy debug PATH [--filter PATTERN] [--number N]
+                                            a request of the first failing test in a folder or a spec
+       usher policy debug --dap             serve the Debug Adapter Protocol for an editor
+--builtins also steps through Usher's own Lua code. Options come before a COMMAND.
+]],
+    requests = [[
+usage: usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N] [--replay]
+Lists the last 50 requests that contain each TEXT. T is an age such as 15m, or a time in UTC.
+--replay also replays them, and shows each rejecting rule and whether the decision is reproduced.
+]],
+}
+
+--- The type of each option's value.
+local OPTIONS = {
+    debug = { as = "string", filter = "string", number = "integer", builtins = "boolean", dap = "boolean" },
+    requests = { since = "string", ["until"] = "string", last = "integer", rejected = "boolean", replay = "boolean" },
+}
+
+local function is_request_id(word) return word:find "^%d+%.r?%d+$" or word:find "^%d+$" and #word ~= 13 end
+
+--- Returns true if a word names specs. A file that happens to have a command's name does not.
+local function is_spec_path(word)
+    local path = native.absolute_path(word)
+    return path and (native.absolute_path(path .. "/.") or path:find "%.lua$") and true or false
+end
+
+--- Returns the options, with the other arguments as their list. A command to debug keeps the options after its name.
+local function parse(verb, arguments)
+    local options, at = {}, 1
+    while arguments[at] do
+        local name, value = arguments[at]:match "^%-%-([^=]+)=?(.*)$"
+        local kind = OPTIONS[verb][name]
+        if not name or verb == "debug" and (options[2] or options[1] and not kind) then
+            options[#options + 1] = (arguments[at] ~= "--" or options[1]) and arguments[at] or nil
+        elseif not kind then
+            text.fail("BADARG", ("policy %s has no option --%s"):format(verb, name), "see --help")
+        elseif kind == "boolean" then
+            options[name] = true
+        else
+            if value == "" then at, value = at + 1, arguments[at + 1] or "" end
+            local number = value:find "^[1-9]%d*$" and math.tointeger(value)
+            if value == "" or kind == "integer" and not number then
+                text.fail("BADARG", ("--%s needs %s"):format(name, kind == "string" and "a value" or "a number from 1"))
+            end
+            options[name] = kind == "integer" and number or value
+        end
+        at = at + 1
+    end
+    return options
+end
+
+--- Reports an error, and returns the exit status for it.
+local function report(problem)
+    io.stderr:write(text.printable(text.error(problem)), "\n")
+    return problem.code == "BADARG" and 2 or 1
+end
+
+--- Opens the request that the options name, and calls `debug_session` with it. Then it exits the process, because the
+--- specs may still be running. It returns only by raising an error.
+local function open(options, debug_session)
+    local function debug_target(target)
+        local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
+        exit(ok and 0 or report(problem))
+    end
+    local word = not options[2] and options[1]
+    local is_spec = word and is_spec_path(word)
+    if not is_spec and (options.filter or options.number) then
+        text.fail("BADARG", "--filter and --number need the path of a policy's folder or of a spec")
+    elseif options.as and word then
+        text.fail("BADARG", "--as needs a command with its arguments")
+    end
+    if is_spec then
+        spec_target.run({ path = word, is_folder = native.absolute_path(word .. "/.") ~= nil, filter = options.filter,
+            number = options.number }, debug_target)
+    elseif not word then
+        debug_target(cluster_target.command({ table.unpack(options) }, options.as))
+    elseif word:find "/" or word:find "%.lua$" then
+        text.fail("NOTFOUND", "there is no policy folder or spec file " .. word)
+    else
+        debug_target(is_request_id(word) and cluster_target.request(word) or cluster_target.order(word))
+    end
+end
+
+--- Splits a command line that was given as one argument, such as "book 1 ann A1", into the options' list.
+local function split_command(options)
+    if not options[2] and options[1]:find "%s" and not is_spec_path(options[1]) then
+        local ok, list = pcall(words.split, options[1])
+        if not ok or not list[1] then text.fail("BADARG", ok and "the command is empty" or list) end
+        table.move(list, 1, #list, 1, options)
+    end
+    return options
+end
+
+--- Opens the request that the arguments of an editor's `launch` request name.
+local function launch(arguments, debug_session)
+    if type(arguments.target) ~= "string" then
+        text.fail("BADARG", "the launch configuration needs a `target` string",
+            "give a request, an order, a command line or the path of a spec")
+    end
+    open(split_command { arguments.target, as = arguments.as, filter = arguments.filter, number = arguments.number,
+        builtins = arguments.builtins }, debug_session)
+end
+
+--- Runs a verb, and returns the exit status.
+local function run(verb, ...)
+    if ... == "--help" or ... == "-h" then
+        io.stdout:write(USAGE[verb])
+        return 0
+    end
+    local options = parse(verb, { ... })
+    if verb == "requests" then return request_list(options) end
+    if options.dap and ... == "--dap" and select("#", ...) == 1 then
+        adapter(launch)
+        return 0
+    elseif options.dap or not options[1] then
+        io.stderr:write(USAGE.debug)
+        return 2
+    end
+    open(split_command(options), terminal)
+end
+
+return function(...)
+    local ok, result = pcall(run, ...)
+    return ok and result or report(result)
+end

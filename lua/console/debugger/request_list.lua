@@ -1,0 +1,92 @@
+--- Implements `usher policy requests`, which lists the requests in the replay window.
+local core = require "usher.house"
+local dates = require "engine.dates"
+local native = require "console.debugger.native"
+local text = require "console.debugger.text"
+local window = require "console.debugger.window"
+
+local json = core.json
+
+local DEFAULT_LAST = 50
+
+--- Converts an age such as "15m", or a date and time in UTC, to milliseconds since 1970.
+local function parse_time(option, value, now)
+    local age = value:find "^%d+[smhd]$" and core.duration(value)
+    if age then return now - age end
+    local ok, ms = pcall((dates.new {}), value)
+    if ok then return ms end
+    return text.fail("BADARG", ("--%s: '%s' is neither a time such as 2026-05-01T10:00 nor an age such as 15m")
+        :format(option, value))
+end
+
+--- Returns whether each text occurs in the request's user, error code, arguments or new orders, ignoring case.
+---@param request RecordedRequest
+local function mentions_all(request, texts)
+    if not texts[1] then return true end
+    local all = table.concat({ request.user, request.code or "", table.concat(request.words, " "),
+        table.concat(request.orders, " ") }, " "):lower()
+    for _, wanted in ipairs(texts) do
+        if not all:find(wanted:lower(), 1, true) then return false end
+    end
+    return true
+end
+
+--- Returns the newest requests that match the options, oldest first, and the number of all matches.
+local function find_requests(downloaded, options)
+    local since = options.since and parse_time("since", options.since, downloaded.now) or 0
+    local before = options["until"] and parse_time("until", options["until"], downloaded.now) or math.huge
+    local last, found, count = options.last or DEFAULT_LAST, {}, 0
+    for request in downloaded:requests() do
+        if request.time >= since and request.time <= before and (request.code or not options.rejected)
+            and mentions_all(request, options) then
+            count = count + 1
+            found[count], found[count - last] = request, nil
+        end
+    end
+    return table.move(found, math.max(1, count - last + 1), count, 1, {}), count
+end
+
+--- Replays requests as the debugger does, and sets `reproduced`, `rule` and `steps` in each one's row.
+local function replay_rows(downloaded, first_index, rows)
+    local replay = downloaded:replay_from(first_index)
+    local user_named, row_of, left = window.users(replay), {}, #rows
+    for _, row in ipairs(rows) do row_of[row.request] = row end
+    while left > 0 do
+        local request = assert(replay:next())
+        local row = row_of[request.id]
+        if row then left, row.reproduced = left - 1, false end
+        if row and request.rebuilt then
+            local trace = native.trace(replay)
+            local reproduced, accepted, _, _, _, fields = replay:run((user_named(request.user)))
+            row.reproduced, row.steps = reproduced, math.tointeger(trace:finish():match '"executed":(%d+)')
+            row.rule = not accepted and json.decode("{" .. fields .. "}").rule or nil
+        end
+    end
+end
+
+--- Prints the requests. Returns the exit status, which is 1 if --replay cannot reproduce one of them.
+---@param options table The parsed options, with the texts to search for as its list.
+---@return integer
+return function(options)
+    local downloaded = window.download()
+    local requests, count = find_requests(downloaded, options)
+    local rows, columns = json.list(), { "request", "time", "user", "result", "command" }
+    for i, request in ipairs(requests) do
+        rows[i] = { request = request.id, time = request.time, user = request.user, result = request.code or "OK",
+            command = text.command(request.words) }
+    end
+    if options.replay and requests[1] then
+        replay_rows(downloaded, requests[1].index, rows)
+        table.move({ "rule", "steps", "reproduced", "command" }, 1, 4, #columns, columns)
+    end
+    native.print_table(json.encode(rows), json.encode(columns))
+    local function note(message) io.stderr:write(message, "\n") end
+    if count > #rows then note(("These are the last %d of %d requests; --last N lists more."):format(#rows, count)) end
+    local oldest = count == 0 and downloaded:requests()()
+    if oldest then note("The oldest request in the replay window is from " .. text.time(oldest.time) .. ".") end
+    if downloaded:warning() then note("warning: " .. downloaded:warning()) end
+    for _, row in ipairs(rows) do
+        if row.reproduced == false then return 1 end
+    end
+    return 0
+end

@@ -1,0 +1,267 @@
+--- A debugging session for one request, which both the terminal and the debug adapter use.
+---
+--- The request runs once, to record the lines that it executes. Stepping in either direction only moves through that
+--- trace. To show variables, the request runs again up to the current step. Every run is in a forked process, so it
+--- starts from exactly the same state, and an expression cannot change what later steps see.
+local core = require "usher.house"
+local native = require "console.debugger.native"
+local text = require "console.debugger.text"
+
+local json = core.json
+
+local M = {}
+
+--- What a session debugs.
+---@class DebugTarget
+---@field description string[] Lines that introduce the request.
+---@field owner any The replay or the VM in which the request runs.
+---@field run fun(): DebugOutcome Evaluates the request.
+---@field sources table<string, string> The files of the policy and the plugins, by their names in the trace.
+---@field folder? string An absolute path where local copies of those files may be.
+---@field doubts? string[] Reasons why a replay might differ from the recorded decision.
+
+---@class DebugOutcome
+---@field response? string The JSON response of an accepted request.
+---@field code? string
+---@field message? string
+---@field hint? string
+---@field rule? string
+---@field reproduced? boolean For a recorded request, whether the decision is the recorded one.
+
+--- The lines that a request executed. A step is `{ file, line, depth, entered, printed }`: the position in `files`, the
+--- line, the number of frames, whether a function starts with this step, and the bytes printed before it.
+---@class Trace
+---@field steps [integer, integer, integer, boolean, integer][]
+---@field files string[]
+---@field executed integer The number of steps, including those that were not recorded.
+---@field decided integer The last step before the engine searched for alternative seats, or else the last of all.
+---@field printed string
+---@field used_random? boolean
+---@field answer? table The answer to a `DebugQuery`.
+
+---@class Breakpoint
+---@field id integer
+---@field file string
+---@field line integer
+---@field condition? string
+
+--- Converts the results of `store:run` to an outcome.
+---@return DebugOutcome
+function M.outcome(ok, code, message, hint, fields)
+    if ok then return { response = code } end
+    return { code = code, message = message, hint = hint, rule = json.decode("{" .. fields .. "}").rule }
+end
+
+--- Returns the files of a policy bundle and of the enabled plugins, by their names in a trace.
+---@param bundle? string
+---@param plugins table[]
+---@return table<string, string>
+function M.sources(bundle, plugins)
+    local sources = native.files(bundle)
+    for _, plugin in ipairs(plugins) do
+        for name, source in pairs(plugin.files or {}) do
+            if name:find "%.lua$" then sources[plugin.name .. "/" .. name] = source end
+        end
+    end
+    return sources
+end
+
+---@class DebugSession
+---@field target DebugTarget
+---@field builtins? boolean
+---@field trace Trace
+---@field outcome DebugOutcome
+---@field position integer The step that runs next. After the last step, the request has ended.
+---@field breakpoints Breakpoint[]
+---@field last_id integer
+local Session = {}
+Session.__index = Session
+
+--- Runs the request in a child process, up to the step `stop` if that is given. Returns the trace and the outcome.
+local function run_traced(session, stop, query)
+    local reply = native.in_child(function()
+        local trace = native.trace(session.target.owner, session.builtins, stop, query and json.encode(query))
+        local outcome = session.target.run()
+        native.reply(("[%s,%s]"):format(trace:finish(), json.encode(outcome)))
+    end)
+    if not reply then text.fail("INTERNAL", "the process that replays the request ended unexpectedly") end
+    return table.unpack(json.decode(reply))
+end
+
+--- Runs the target's request, and returns a session that is at its first step.
+---@param target DebugTarget
+---@param builtins? boolean Also step through the engine and the built-in commands.
+---@return DebugSession
+function M.new(target, builtins)
+    local session = setmetatable({ target = target, builtins = builtins, position = 1, breakpoints = {}, last_id = 0 },
+        Session)
+    session.trace, session.outcome = run_traced(session)
+    return session
+end
+
+-- ---- Describing the request ----
+
+--- Returns the outcome as one sentence.
+function Session:result()
+    local outcome = self.outcome
+    if not outcome.code then return "accepted: " .. outcome.response end
+    return ("rejected%s: %s"):format(outcome.rule and " by the rule " .. outcome.rule or "", text.error(outcome))
+end
+
+--- Returns the step that decided a rejected request, or nil if no line of the policy did.
+---@return integer?
+function Session:decision()
+    local outcome = self.outcome
+    if outcome.code == "TAKEN" and not outcome.rule then return nil end -- The rules only judged other seats to suggest.
+    return outcome.code and self.trace.steps[self.trace.decided] and self.trace.decided or nil
+end
+
+--- Returns the lines that introduce the session, including whether the request was reproduced.
+---@return string[]
+function Session:introduction()
+    local lines, trace = { table.unpack(self.target.description) }, self.trace
+    local function add(format, ...) lines[#lines + 1] = format:format(...) end
+    add("Result: %s", self:result())
+    if self.outcome.reproduced then
+        add "The replay reproduces the recorded decision."
+    elseif self.outcome.reproduced == false then
+        add "NOT REPRODUCED: the replay differs from the recorded decision. Possible reasons:"
+        if trace.used_random then add "  - The policy uses random numbers, which are not recorded." end
+        for _, doubt in ipairs(self.target.doubts) do add("  - %s", doubt) end
+    end
+    if self:decision() then add("The last line before the rejection is %s:%d.", self:location(self:decision())) end
+    if #trace.steps == 0 then
+        add "The request ran no line of a policy or a plugin. Use --builtins to step through Usher's own Lua code."
+    elseif trace.executed > #trace.steps then
+        add("Only the first %d of %d steps can be debugged.", #trace.steps, trace.executed)
+    end
+    return lines
+end
+
+--- Returns the file and line of a step, by default the current one. Returns nothing after the last step.
+---@param position? integer
+---@return string?, integer?
+function Session:location(position)
+    local step = self.trace.steps[position or self.position]
+    if step then return self.trace.files[step[1]], step[2] end
+end
+
+--- Returns the text of a file of the policy, a plugin or Usher itself, or nil.
+---@param file string
+---@return string?
+function Session:source(file) return self.target.sources[file] or core.source((file:gsub("%.lua$", ""))) end
+
+--- Returns the sorted names of the policy's and the plugins' files, and of the other files that the request ran.
+---@return string[]
+function Session:files()
+    local names = {}
+    for name in pairs(self.target.sources) do names[#names + 1] = name end
+    for _, name in ipairs(self.trace.files) do
+        if not self.target.sources[name] then names[#names + 1] = name end
+    end
+    table.sort(names)
+    return names
+end
+
+--- Returns the text that the request prints between two steps.
+function Session:printed(from, to)
+    local steps, printed = self.trace.steps, self.trace.printed
+    local function bytes_before(position) return steps[position] and steps[position][5] or #printed end
+    return printed:sub(bytes_before(from) + 1, bytes_before(to))
+end
+
+--- Answers a query at a step, by default the current one. It raises the error of an expression.
+---@param query DebugQuery
+---@param position? integer
+---@return table
+function Session:query(query, position)
+    position = position or self.position
+    if not self:location(position) then text.fail("CONFLICT", "the request has ended", "step back first") end
+    local answer = run_traced(self, position, query).answer or { error = "the request did not reach this step again" }
+    if answer.error then text.fail("BADARG", answer.error) end
+    return answer
+end
+
+-- ---- Breakpoints ----
+
+--- Returns the number of times that the request executes a line.
+function Session:count_hits(file, line)
+    local hits = 0
+    for _, step in ipairs(self.trace.steps) do
+        if step[2] == line and self.trace.files[step[1]] == file then hits = hits + 1 end
+    end
+    return hits
+end
+
+--- Adds a breakpoint. It raises an error if the condition is not a Lua expression.
+---@param file string
+---@param line integer
+---@param condition? string
+---@return Breakpoint
+function Session:add_breakpoint(file, line, condition)
+    local compiled, why = load("return " .. (condition or "true"), "=condition", "t")
+    if not compiled then text.fail("BADARG", why --[[@as string]]) end
+    self.last_id = self.last_id + 1
+    local breakpoint = { id = self.last_id, file = file, line = line, condition = condition }
+    table.insert(self.breakpoints, breakpoint)
+    return breakpoint
+end
+
+--- Removes the breakpoints for which `matches` returns true, and returns their number.
+---@param matches fun(breakpoint: Breakpoint): boolean
+function Session:remove_breakpoints(matches)
+    local before = #self.breakpoints
+    for i = before, 1, -1 do
+        if matches(self.breakpoints[i]) then table.remove(self.breakpoints, i) end
+    end
+    return before - #self.breakpoints
+end
+
+--- Returns the breakpoint that stops at a step, or nil. A condition that fails stops too, and its error is returned.
+local function breakpoint_at(session, position)
+    local file, line = session:location(position)
+    for _, breakpoint in ipairs(session.breakpoints) do
+        if breakpoint.line == line and breakpoint.file == file then
+            if not breakpoint.condition then return breakpoint end
+            local ok, value = pcall(session.query, session, { frame = 1, expression = breakpoint.condition }, position)
+            if not ok then return breakpoint, "The breakpoint's condition failed: " .. text.error(value) end
+            if value.truthy then return breakpoint end
+        end
+    end
+end
+
+-- ---- Moving ----
+
+local function always() return true end
+local function never() return false end
+local function is_not_deeper(step, from) return step[3] <= from[3] end
+--- The engine calls one rule after another at the same depth, so a new function there also ends the current one.
+local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
+
+--- For each motion, its direction and the test for the step at which it ends.
+local MOTIONS = {
+    step = { 1, always }, next = { 1, is_not_deeper }, finish = { 1, has_returned }, continue = { 1, never },
+    back = { -1, is_not_deeper }, reverse = { -1, never },
+}
+
+--- Moves through the trace until the motion ends or a breakpoint stops it, and returns why it stopped. After a
+--- breakpoint, it also returns that breakpoint and any error of its condition.
+---@param motion "step"|"next"|"finish"|"continue"|"back"|"reverse"
+---@param also_at? integer Another step at which to stop.
+---@return "step"|"breakpoint"|"decision"|"entry"|"end", Breakpoint?, string?
+function Session:move(motion, also_at)
+    local steps = self.trace.steps
+    local direction, ends = table.unpack(MOTIONS[motion])
+    local from = steps[self.position] or { 0, 0, math.huge }
+    for position = self.position + direction, direction > 0 and #steps or 1, direction do
+        self.position = position
+        local breakpoint, problem = breakpoint_at(self, position)
+        if breakpoint then return "breakpoint", breakpoint, problem end
+        if position == also_at then return "decision" end
+        if ends(steps[position], from) then return "step" end
+    end
+    self.position = direction > 0 and #steps + 1 or 1
+    return direction > 0 and "end" or "entry"
+end
+
+return M

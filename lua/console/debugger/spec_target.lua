@@ -1,0 +1,129 @@
+--- Prepares a request of a failing spec for debugging.
+---
+--- The specs run twice. A child process finds the first test that fails, and lists its requests. Then this process runs
+--- the specs again, and starts the debugger when they reach the chosen request.
+local core = require "usher.house"
+local native = require "console.debugger.native"
+local session = require "console.debugger.session"
+local text = require "console.debugger.text"
+
+local json = core.json
+
+local M = {}
+
+local LISTED_MAX = 10
+
+local store_methods = getmetatable(core.store())
+local run_command = store_methods.run
+
+--- Runs one of a spec's commands under a trace, which also keeps `print` quiet. Returns whether a line of the policy
+--- ran, and the packed results.
+local function run_traced(store, vm, ...)
+    local trace <close> = native.trace(vm, false)
+    local results = table.pack(run_command(store, vm, ...))
+    return not trace:finish():find '^{"steps":%[%]', results
+end
+
+--- Runs the specs without their usual output. `subscribe` receives busted before the first test.
+local function run_specs(options, subscribe)
+    package.preload["usher.debugger.output"] = function()
+        return function()
+            return { subscribe = function() subscribe(require "busted") end }
+        end
+    end
+    local filter = options.filter and "--filter=" .. options.filter
+    rawset(_G, "arg", { "--output=usher.debugger.output", filter })
+    local runner = assert(load(core.source "usher/test/runner", "@usher/test/runner.lua"))
+    runner(options.path, options.is_folder and "folder" or "file")
+end
+
+--- Runs the specs in a child process. Returns nil if all pass, and otherwise the first failure's `test`, `message` and
+--- `requests`. Each request has its `command`, its `number` among all requests, and whether it `ran_policy`.
+local function find_failure(options)
+    local reply = native.in_child(function()
+        local requests, count = json.list(), 0
+        function store_methods.run(store, vm, words, ...)
+            local ran_policy, results = run_traced(store, vm, words, ...)
+            count = count + 1
+            requests[#requests + 1] = { command = text.command(words), number = count, ran_policy = ran_policy }
+            return table.unpack(results, 1, results.n)
+        end
+        local function on_failure(element, _, message)
+            message = type(message) == "table" and message.message or message
+            native.reply(json.encode { test = element.name or options.path, message = tostring(message),
+                requests = requests })
+        end
+        run_specs(options, function(busted)
+            busted.subscribe({ "failure" }, on_failure)
+            busted.subscribe({ "error" }, on_failure)
+            busted.subscribe({ "test", "end" }, function()
+                requests = json.list()
+                return nil, true
+            end)
+        end)
+        native.reply "null"
+    end)
+    if not reply then text.fail("BADARG", "the specs cannot be run", "run them with `usher policy test`") end
+    return json.decode(reply)
+end
+
+--- Returns the position of the test's last request that ran a line of the policy, or else of its last request.
+--- To explain a failure, the test helpers repeat a request as a dry run, which is skipped here.
+local function default_position(requests)
+    for position = #requests, 1, -1 do
+        local request, before = requests[position], requests[position - 1]
+        local is_repetition = before and request.command == before.command .. " --dry-run"
+        if request.ran_policy and not is_repetition then return position end
+    end
+    return #requests
+end
+
+--- Returns the lines that introduce a failure and the chosen request.
+local function describe(failure, chosen)
+    local lines = { "Failing test: " .. failure.test, failure.message, "Its requests (choose one with --number N):" }
+    local last = math.min(#failure.requests, math.max(chosen + LISTED_MAX // 2, LISTED_MAX))
+    for position = math.max(1, last - LISTED_MAX + 1), last do
+        lines[#lines + 1] = ("%s %3d  %s"):format(position == chosen and "=>" or "  ", position,
+            failure.requests[position].command)
+    end
+    return lines
+end
+
+--- Calls `debug_target` with a request of the first failing test. It must not return, because the specs are still in
+--- progress then. This function raises an error if there is no such request.
+---@param options { path: string, is_folder: boolean, filter?: string, number?: integer }
+---@param debug_target fun(target: DebugTarget)
+function M.run(options, debug_target)
+    local failure = find_failure(options)
+    if not failure then text.fail("NOTFOUND", "no test fails, so there is nothing to debug") end
+    local chosen = options.number or default_position(failure.requests)
+    local wanted = failure.requests[chosen]
+    if not failure.requests[1] then
+        text.fail("NOTFOUND", ("'%s' fails before it sends a request: %s"):format(failure.test, failure.message))
+    elseif not wanted then
+        text.fail("BADARG", ("the failing test has only %d requests"):format(#failure.requests))
+    end
+    local bundles, vm_methods, count = {}, getmetatable(core.vm()), 0
+    local load_policy = vm_methods.load
+    function vm_methods.load(vm, bundle, ...)
+        bundles[vm] = bundle
+        return load_policy(vm, bundle, ...)
+    end
+    function store_methods.run(store, vm, words, now, user)
+        count = count + 1
+        if count == wanted.number and text.command(words) == wanted.command then
+            debug_target { description = describe(failure, chosen), owner = vm, folder = native.absolute_path ".",
+                sources = session.sources(bundles[vm], store:plugins(true)),
+                run = function() return session.outcome(run_command(store, vm, words, now, user)) end }
+        end
+        local _, results = run_traced(store, vm, words, now, user)
+        return table.unpack(results, 1, results.n)
+    end
+    run_specs(options, function(busted)
+        busted.subscribe({ "exit" }, function()
+            text.fail("CONFLICT", "the failure cannot be reproduced, because the specs differ from run to run")
+        end)
+    end)
+end
+
+return M

@@ -1,0 +1,107 @@
+--- Downloads the recorded requests and the state of the replay window from a node (lua/node/replay_download.lua).
+local core = require "usher.house"
+local native = require "console.debugger.native"
+local text = require "console.debugger.text"
+
+local M = {}
+
+--- Runs a command on the cluster, and returns its decoded response and any downloaded bytes. It raises the error.
+---@return table, string
+function M.call(...)
+    local words = { ... }
+    for i, word in ipairs(words) do words[i] = tostring(word) end
+    local response, bytes_or_code, message, hint = native.call(words)
+    if not response then text.fail(bytes_or_code, message --[[@as string]], hint) end
+    return core.json.decode(response), bytes_or_code
+end
+
+--- A downloaded part of the replay window.
+---@class ReplayWindow
+---@field start integer The part has the entries after this index.
+---@field commit integer The index of the node's last entry.
+---@field now integer The node's time in milliseconds since 1970.
+---@field zone? string
+---@field version string The node's version of Usher.
+---@field log string
+---@field rejections string
+---@field nodes_missing integer The number of nodes whose rejections are missing.
+local Window = {}
+Window.__index = Window
+
+--- Downloads the requests from log entry `first` up to `last`, and some before them. By default, it gets all.
+---@param first? integer
+---@param last? integer
+---@return ReplayWindow
+function M.download(first, last)
+    -- The rejections come first, so that the log includes every entry that they saw.
+    local collected, rejections = M.call("policy", "download", "rejections")
+    local window = M.call("policy", "download", "window", (first or 1) - 1)
+    last = math.min(last or window.commit, window.commit)
+    window.log = select(2, M.call("policy", "download", "log", window.start, last))
+    window.rejections, window.nodes_missing = rejections, collected.nodes_missing
+    return setmetatable(window, Window)
+end
+
+--- Iterates over the requests without rebuilding their states.
+---@return fun(): RecordedRequest?
+function Window:requests()
+    local list = native.replay(self.log, self.rejections)
+    return function()
+        local request = list:next()
+        while request and request.index <= self.start do request = list:next() end
+        return request
+    end
+end
+
+--- Downloads the newest snapshot before log entry `index`, and returns a replay that starts from it.
+---@param index integer
+---@return Replay
+function Window:replay_from(index)
+    local start = M.call("policy", "download", "window", index - 1).start
+    if start >= index then text.fail("NOTFOUND", "the request has just left the replay window") end
+    local _, snapshot = M.call("policy", "download", "snapshot", start)
+    return native.replay(self.log, self.rejections, snapshot, self.zone)
+end
+
+--- Returns a warning if some rejections may be missing, and otherwise nil.
+---@return string?
+function Window:warning()
+    if self.nodes_missing == 0 then return nil end
+    return ("%d of the nodes did not send the requests that they had rejected"):format(self.nodes_missing)
+end
+
+local API_KEY_PREFIX = "\1key:" -- See lua/commands/key.lua.
+local INTERNAL_USERS = { jobs = true, script = true, webhooks = true }
+
+--- Returns the record of the API key whose user is "key:NAME", or nil.
+local function find_api_key(replay, user_name)
+    for _, value in ipairs(replay:values(API_KEY_PREFIX)) do
+        local record = core.json.decode(value)
+        if "key:" .. record.name == user_name then return record end
+    end
+end
+
+--- Returns a function that gives the user with a name. The log stores only names, so the profile's users have today's
+--- permissions. API keys are those of the replay's state. The second result is false if there is no such user.
+---@param replay Replay
+---@return fun(name: string): table, boolean
+function M.users(replay)
+    local users = M.call("usher:config").users or {}
+    local has_users = next(users) ~= nil
+    return function(name)
+        local user = users[name] or name:find "^key:" and find_api_key(replay, name)
+        if user then
+            user.name = name
+            return user, true
+        elseif name == "guest" then
+            return { name = name, access = "client", guest = "" }, true
+        elseif name:find "^plugin:" then
+            return { name = name, access = "operator", roles = { "plugin" } }, true
+        elseif name == "" or name == "default" then
+            return { name = name, access = has_users and "public" or "admin" }, true
+        end
+        return { name = name, access = INTERNAL_USERS[name] and "admin" or "client" }, INTERNAL_USERS[name] == true
+    end
+end
+
+return M

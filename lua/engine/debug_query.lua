@@ -1,0 +1,154 @@
+--- Answers the debugger's queries about a stopped request. It runs in the policy VM, where the request's objects are
+--- still valid (src/policy/engine/line_trace.c).
+local inspect = require "engine.inspect"
+local print_line = require "engine.print_line"
+
+local M = {}
+
+local SUMMARY_BYTES = 80
+local MEMBERS_MAX = 1000
+
+--- A query without `frame` returns the stack. Any other returns a `DebugValue`, or `{ error = message }`.
+---@class DebugQuery
+---@field frame? integer The frame's position in the stack, where 1 is the innermost.
+---@field scope? "locals"|"upvalues" The variables to list, unless there is an expression.
+---@field expression? string Lua code to evaluate with the frame's variables.
+---@field path? integer[] The positions of nested members, to list one of those instead.
+---@field text? boolean Also return the expression's complete value as text.
+
+---@class DebugValue
+---@field name? string The name of a member.
+---@field summary? string The value on one short line.
+---@field type? string
+---@field expandable? boolean The value has members.
+---@field truthy? boolean The expression is neither false nor nil.
+---@field text? string
+---@field members? DebugValue[]
+
+--- A list of `{ name, value }` pairs.
+---@alias Variables [string, any][]
+
+--- Returns the members of a table or an object.
+---@return Variables
+local function members_of(value, field_names)
+    local list = {}
+    if type(value) == "table" then
+        for key, member in pairs(value) do
+            if #list == MEMBERS_MAX then break end
+            local is_name = type(key) == "string" and key:find "^[%a_][%w_]*$"
+            list[#list + 1] = { is_name and key or "[" .. inspect(key) .. "]", member }
+        end
+    elseif type(value) == "userdata" then
+        for name in pairs(field_names) do
+            local exists, member = pcall(function() return value[name] end)
+            if exists and member ~= nil then list[#list + 1] = { name, member } end
+        end
+    end
+    return list
+end
+
+--- Shortens UTF-8 text to about SUMMARY_BYTES.
+local function shortened(text)
+    if #text <= SUMMARY_BYTES then return text end
+    return text:sub(1, utf8.offset(text, 0, SUMMARY_BYTES) - 1) .. "..."
+end
+
+--- Formats a value on one line. Tables within a table appear without their contents.
+local function summary_of(value)
+    if type(value) ~= "table" then return shortened(inspect(value)) end
+    local parts, bytes = {}, 0
+    for i, member in ipairs(members_of(value)) do
+        if bytes > SUMMARY_BYTES then break end
+        local text = type(member[2]) == "table" and "{...}" or inspect(member[2])
+        parts[i] = member[1] == "[" .. i .. "]" and text or member[1] .. " = " .. text
+        bytes = bytes + #parts[i] + 2
+    end
+    return parts[1] and shortened("{ " .. table.concat(parts, ", ") .. " }") or "{}"
+end
+
+---@return DebugValue
+local function describe(name, value)
+    local kind = type(value)
+    return { name = name, summary = summary_of(value), type = kind, expandable = kind == "table" or kind == "userdata" }
+end
+
+--- Returns the variables that the code can name, without Lua's temporaries and without those that are shadowed.
+---@param variables Variables
+---@return Variables
+local function named_variables(variables)
+    local last, list = {}, {}
+    for _, variable in ipairs(variables) do last[variable[1]] = variable end
+    for _, variable in ipairs(variables) do
+        local name = variable[1]
+        if last[name] == variable and name ~= "_ENV" and name:find "^[%a_]" then list[#list + 1] = variable end
+    end
+    return list
+end
+
+--- Evaluates an expression as if it were on the frame's current line, and returns its values.
+local function evaluate(frame, expression, chunks)
+    local visible = {}
+    for _, variable in ipairs(frame.upvalues) do visible[variable[1]] = variable end
+    for _, variable in ipairs(frame.locals) do visible[variable[1]] = variable end
+    local globals = chunks.globals()
+    local environment = setmetatable({}, { __index = function(_, name)
+        if visible[name] then return visible[name][2] end
+        if globals[name] == nil then error(("there is no variable '%s' here"):format(name), 0) end
+        return globals[name]
+    end })
+    return chunks.compile("return " .. expression, "expression", environment)()
+end
+
+--- Returns the answer to a query about one frame. It raises the errors of an expression.
+---@param query DebugQuery
+---@return DebugValue
+local function inspect_frame(query, frame, field_names, chunks)
+    local answer = {}
+    local members
+    if query.expression then
+        local values = table.pack(evaluate(frame, query.expression, chunks))
+        answer, members = describe(nil, values[1]), members_of(values[1], field_names)
+        answer.truthy = not not values[1]
+        if query.text then
+            answer.text = type(values[1]) == "string" and values.n == 1 and inspect(values[1])
+                or print_line.format(field_names, table.unpack(values, 1, math.max(values.n, 1)))
+        end
+    else
+        members = named_variables(frame[query.scope])
+    end
+    if query.path then
+        for _, position in ipairs(query.path) do members = members_of(members[position][2], field_names) end
+        answer.members = json.list()
+        for i, member in ipairs(members) do answer.members[i] = describe(member[1], member[2]) end
+    end
+    return answer
+end
+
+--- Returns the name, file and line of each frame.
+local function stack_of(frames)
+    local stack = json.list()
+    for i, frame in ipairs(frames) do
+        local name = frame.name and frame.name:find "^[%a_][%w_]*$" and frame.name
+        stack[i] = { name = name or ("function at line %d"):format(frame.defined), file = frame.file,
+            line = frame.line }
+    end
+    return { stack = stack }
+end
+
+--- Answers a `DebugQuery`. Both the query and the answer are JSON.
+---@param query_text string
+---@param frames table[] The stack, innermost first, with `name`, `file`, `line`, `defined`, `locals` and `upvalues`.
+---@param field_names table<string, any> Its keys are the field names of all kinds of object.
+---@param chunks table The functions of src/sandbox/chunks.h.
+---@return string
+function M.answer(query_text, frames, field_names, chunks)
+    local query = json.decode(query_text)
+    if not query.frame then return json.encode(stack_of(frames)) end
+    if not frames[query.frame] then return json.encode { error = "there is no such frame" } end
+    local ok, answer = pcall(inspect_frame, query, frames[query.frame], field_names, chunks)
+    if ok then return json.encode(answer) end
+    local message = type(answer) == "string" and utf8.len(answer) and answer or inspect(answer)
+    return json.encode { error = (message:gsub("^expression:1: ", "")) }
+end
+
+return M

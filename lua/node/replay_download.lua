@@ -1,0 +1,75 @@
+--- Implements `policy download`, with which `usher policy debug` copies the replay window from a node. Bytes are sent
+--- as "data" frames in base64 (docs/reference/resp.md).
+-- luacheck: read globals now sleep
+local crypto = require "usher.crypto"
+
+local FRAME_BYTES = 48 * 1024
+
+--- Sends bytes to the client. It pauses after each frame, so that a download never delays other requests noticeably.
+local function send(ctx, bytes)
+    for at = 1, #bytes, FRAME_BYTES do
+        ctx:frame("data", crypto.base64(bytes:sub(at, at + FRAME_BYTES - 1)))
+        sleep "1ms"
+    end
+end
+
+--- The parts that can be downloaded. Each function receives the node library, the context and the part's numbers.
+local parts = {}
+
+--- Returns the range of the log that is needed to replay the entries after `index`.
+function parts.window(node, _, index)
+    node.read() -- Include all acknowledged writes. Without a quorum, use what this node has.
+    local window = node.replay.window(index)
+    window.now, window.version = now(), node.status().version
+    return window
+end
+
+--- Sends the log entries after the index `after`, up to `last`.
+function parts.log(node, ctx, after, last)
+    while after < last do
+        local bytes, reached, code, hint = node.replay.log(after, last)
+        if not bytes then return nil, reached, code, hint end
+        if reached == after then return nil, ("this node does not have entry %d yet"):format(last), "NOTFOUND" end
+        send(ctx, bytes)
+        after = reached
+    end
+    return {}
+end
+
+--- Sends the rejected requests that the nodes have recorded outside the log.
+function parts.rejections(node, ctx)
+    local bytes, missing, code, hint = node.replay.rejections()
+    if not bytes then return nil, missing, code, hint end
+    send(ctx, bytes)
+    return { nodes_missing = missing }
+end
+
+--- Sends the snapshot of entry `index`. Index 0 is the empty state, which has no bytes.
+function parts.snapshot(node, ctx, index)
+    local read <close> = node.replay.snapshot(index)
+    while index > 0 do
+        local bytes, message, code = read()
+        if not bytes then return nil, message, code, "a new snapshot may have replaced it; try again" end
+        if bytes == "" then break end
+        send(ctx, bytes)
+    end
+    return {}
+end
+
+local NUMBERS = { window = 1, log = 2, rejections = 0, snapshot = 1 }
+
+--- Runs `policy download PART [INDEX...]`, and returns the results of a node command.
+---@param node table
+---@param ctx table
+---@param words string[]
+return function(node, ctx, words)
+    local numbers = {}
+    for i = 2, #words do numbers[#numbers + 1] = words[i]:find "^%d+$" and math.tointeger(words[i]) or nil end
+    if NUMBERS[words[1]] ~= #words - 1 or #numbers ~= #words - 1 then
+        return nil, "policy download takes `window INDEX`, `log AFTER LAST`, `snapshot INDEX` or `rejections`", "BADARG"
+    end
+    if words[1] ~= "window" and not ctx.streams then
+        return nil, "policy download needs a streaming connection", "BADARG", "use `usher policy debug`"
+    end
+    return parts[words[1]](node, ctx, table.unpack(numbers))
+end

@@ -1,0 +1,258 @@
+/* Traces a request with the sandbox's line hook. See line_trace.h. */
+#include "policy/engine/line_trace.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/mem.h"
+#include "policy/engine/engine.h"
+#include "policy/objects/object_class.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/chunks.h"
+
+#define TRACED_CPU_MS_MAX 60000
+#define QUERY_CPU_MS_MAX  5000
+
+struct line_trace {
+    struct policy *p;
+    bool builtins;
+    uint64_t stop, steps;
+    uint64_t decided; /* The last step before the search for alternative seats, if `searching`. */
+    bool searching;
+    bool entered;     /* A Lua function has been called, and its first line comes next. */
+    bool used_random; /* The request has used a random number. */
+    int (*random)(lua_State *L, uint64_t *out); /* The VM's own source of random numbers. */
+    struct buf query, answer;
+    struct buf files; /* The names of the files that have run, each followed by a NUL. */
+    struct buf json;  /* The result, which has an open list of steps until line_trace_json(). */
+};
+
+/* Returns the file name of a frame whose `source` is filled in. */
+static const char *file_of(const lua_Debug *frame) { return frame->source + 1; }
+
+/* Returns whether the debugger shows a frame, and fills in its source and line. */
+static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *frame)
+{
+    (void)lua_getinfo(L, "Sl", frame);
+    return frame->currentline > 0 && (t->builtins || !vm_is_engine_file(file_of(frame)));
+}
+
+/* ---- Answering a query ---- */
+
+/* Appends {name, value} to the list below the value on top of the stack. [-1, +0] */
+static void append_variable(lua_State *L, const char *name)
+{
+    lua_createtable(L, 2, 0);
+    lua_insert(L, -2);
+    lua_rawseti(L, -2, 2);
+    lua_pushstring(L, name);
+    lua_rawseti(L, -2, 1);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+}
+
+/* Pushes onto `L` a table that describes one frame of the thread `stopped`. [-0, +1] */
+static void push_frame(lua_State *L, lua_State *stopped, lua_Debug *frame)
+{
+    const char *name;
+    (void)lua_getinfo(stopped, "nf", frame);
+    lua_xmove(stopped, L, 1);
+    int function = lua_gettop(L);
+    lua_newtable(L);
+    lua_pushstring(L, frame->name);
+    lua_setfield(L, -2, "name");
+    lua_pushstring(L, file_of(frame));
+    lua_setfield(L, -2, "file");
+    lua_pushinteger(L, frame->currentline);
+    lua_setfield(L, -2, "line");
+    lua_pushinteger(L, frame->linedefined);
+    lua_setfield(L, -2, "defined");
+    lua_newtable(L);
+    for (int i = 1; (name = lua_getlocal(stopped, frame, i)) != NULL; i++) {
+        lua_xmove(stopped, L, 1);
+        append_variable(L, name);
+    }
+    lua_setfield(L, -2, "locals");
+    lua_newtable(L);
+    for (int i = 1; (name = lua_getupvalue(L, function, i)) != NULL; i++) {
+        append_variable(L, name);
+    }
+    lua_setfield(L, -2, "upvalues");
+    lua_remove(L, function);
+}
+
+/* Calls engine.debug_query with the frames of the thread in argument 1, and returns its JSON. */
+static int run_query(lua_State *L)
+{
+    const struct line_trace *t = vm_of(L)->sb.on_line_arg;
+    lua_State *stopped = lua_touserdata(L, 1);
+    lua_Debug frame;
+    vm_push_builtin_function(L, "engine.debug_query", "answer");
+    vm_push_span(L, buf_span(&t->query));
+    lua_newtable(L);
+    for (int level = 0; lua_getstack(stopped, level, &frame); level++) {
+        if (is_visible(t, stopped, &frame)) {
+            push_frame(L, stopped, &frame);
+            lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+        }
+    }
+    object_push_field_numbers(L);
+    chunks_open(L);
+    lua_call(L, 4, 1);
+    return 1;
+}
+
+/* Answers the query and aborts the request. Hooks are off inside a hook, so the query runs in a
+ * coroutine of its own, where the budget ends an endless expression. */
+static void stop_request(struct line_trace *t, lua_State *L)
+{
+    struct sandbox *sb = &t->p->sb;
+    int results;
+    sb->on_line = NULL;
+    lua_State *co = lua_newthread(L);
+    lua_pushcfunction(co, run_query);
+    lua_pushlightuserdata(co, L);
+    sb->cpu_ms_max = QUERY_CPU_MS_MAX;
+    sandbox_arm(sb, co, POLICY_INSTRUCTIONS);
+    if (lua_resume(co, L, 1, &results) == LUA_OK && !sb->over) {
+        struct span answer = vm_to_span(co, -1);
+        buf_put(&t->answer, answer.data, answer.len);
+    } else {
+        buf_put_str(&t->answer, "{\"error\":\"the expression used too much time or memory\"}");
+    }
+    lua_pop(L, 1);
+    sb->running = L;
+    sb->over = true;
+    sandbox_check_soon(sb);
+}
+
+/* ---- Recording ---- */
+
+/* Returns the position, from 1, of a file in the trace's list, and adds it if necessary. */
+static unsigned file_number(struct line_trace *t, const char *file)
+{
+    unsigned number = 1;
+    for (size_t at = 0; at < t->files.len; number++) {
+        const char *known = (const char *)t->files.data + at;
+        if (strcmp(known, file) == 0) {
+            return number;
+        }
+        at += strlen(known) + 1;
+    }
+    buf_put(&t->files, file, strlen(file) + 1);
+    return number;
+}
+
+/* Returns the number of visible frames on the stack. */
+static unsigned visible_depth(const struct line_trace *t, lua_State *L)
+{
+    unsigned depth = 0;
+    lua_Debug frame;
+    for (int level = 0; lua_getstack(L, level, &frame); level++) {
+        depth += is_visible(t, L, &frame);
+    }
+    return depth;
+}
+
+/* Notes that a function begins. After a rejection, the engine runs the rules again to find other
+ * seats, so the call that starts that search marks the step that decided the request. */
+static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
+{
+    (void)lua_getinfo(L, "f", frame);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, t->p->rule_state.alternative);
+    if (lua_rawequal(L, -1, -2) && !t->searching) {
+        t->searching = true;
+        t->decided = t->steps;
+    }
+    t->entered = !lua_iscfunction(L, -2);
+    lua_pop(L, 2);
+}
+
+/* The sandbox's hook for calls and lines. It records each visible line as a step. */
+static void on_line(lua_State *L, lua_Debug *frame, void *arg)
+{
+    struct line_trace *t = arg;
+    if (t->p->call == NULL) { /* A hold is expiring, or a plugin is loading. */
+        return;
+    }
+    t->p->sb.cpu_ms_max = TRACED_CPU_MS_MAX;
+    if (frame->event != LUA_HOOKLINE) {
+        note_call(t, L, frame);
+        return;
+    }
+    bool entered = t->entered;
+    t->entered = false;
+    if (!is_visible(t, L, frame) || ++t->steps > LINE_TRACE_STEPS_MAX) {
+        return;
+    }
+    if (t->steps == t->stop) {
+        stop_request(t, L);
+    } else if (t->stop == 0) {
+        json_put_comma(&t->json);
+        buf_printf(&t->json, "[%u,%d,%u,%s,%zu]", file_number(t, file_of(frame)),
+                   frame->currentline, visible_depth(t, L), entered ? "true" : "false",
+                   t->p->diagnostics.printed.len);
+    }
+}
+
+/* Supplies math.random from the VM's own source, and notes that the request used it. */
+static int note_random(lua_State *L, uint64_t *out)
+{
+    struct line_trace *t = vm_of(L)->sb.on_line_arg;
+    t->used_random = true;
+    return t->random(L, out);
+}
+
+struct line_trace *line_trace_start(struct policy *p, const struct line_trace_options *o)
+{
+    struct line_trace *t = mem_alloc(sizeof *t);
+    if (t != NULL) {
+        *t = (struct line_trace){
+            .p = p, .builtins = o->builtins, .stop = o->stop, .random = p->sb.random
+        };
+        buf_put(&t->query, o->query.data, o->query.len);
+        buf_put_str(&t->json, "{\"steps\":[");
+        buf_clear(&p->diagnostics.printed);
+        p->diagnostics.is_traced = true;
+        p->sb.on_line = on_line;
+        p->sb.on_line_arg = t;
+        p->sb.random = note_random;
+    }
+    return t;
+}
+
+struct span line_trace_json(struct line_trace *t)
+{
+    struct buf *out = &t->json;
+    buf_put_str(out, "],\"files\":[");
+    for (size_t at = 0; at < t->files.len;) {
+        struct span name = span_of((const char *)t->files.data + at);
+        json_put_comma(out);
+        json_put_string(out, name);
+        at += name.len + 1;
+    }
+    buf_put_u8(out, ']');
+    json_field_int(out, "executed", (int64_t)t->steps);
+    json_field_int(out, "decided", (int64_t)(t->searching ? t->decided : t->steps));
+    json_field_string(out, "printed", buf_span(&t->p->diagnostics.printed));
+    buf_put_str(out, t->used_random ? ",\"used_random\":true" : "");
+    if (t->answer.len > 0) {
+        json_put_key(out, "answer");
+        buf_put(out, t->answer.data, t->answer.len);
+    }
+    buf_put_u8(out, '}');
+    return out->failed || t->files.failed || t->answer.failed ? SPAN_EMPTY : buf_span(out);
+}
+
+void line_trace_free(struct line_trace *t)
+{
+    if (t != NULL) {
+        t->p->diagnostics.is_traced = false;
+        t->p->sb.on_line = NULL;
+        t->p->sb.random = t->random;
+        buf_free(&t->query);
+        buf_free(&t->answer);
+        buf_free(&t->files);
+        buf_free(&t->json);
+        mem_free(t);
+    }
+}

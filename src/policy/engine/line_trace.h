@@ -1,0 +1,29 @@
+/* Records the lines that a request executes, for the debugger. A trace can also stop the request at
+ * one of those lines and answer a query about its variables (lua/engine/debug_query.lua).
+ *
+ * Tracing is slow and lifts the limit on CPU time, so a node never uses it. */
+#ifndef USHER_POLICY_LINE_TRACE_H
+#define USHER_POLICY_LINE_TRACE_H
+
+#include "policy/policy.h"
+
+/* Further lines still run, but are not recorded. */
+#define LINE_TRACE_STEPS_MAX 200000
+
+struct line_trace_options {
+    bool builtins;     /* Also record the lines of the engine and of the built-in commands. */
+    uint64_t stop;     /* The step, from 1, before which the request is aborted, or 0 for none. */
+    struct span query; /* The JSON query to answer at that step. It is copied. */
+};
+
+struct line_trace;
+
+/* Starts tracing the next request that `p` evaluates. Returns NULL if memory runs out. */
+struct line_trace *line_trace_start(struct policy *p, const struct line_trace_options *o);
+/* Returns the trace as a JSON object (see `Trace` in lua/console/debugger/session.lua), or an empty
+ * span if memory ran out. Call it once. The text is valid until line_trace_free(). */
+struct span line_trace_json(struct line_trace *t);
+/* Stops tracing and frees `t`, which may be NULL. The VM must still exist. */
+void line_trace_free(struct line_trace *t);
+
+#endif

@@ -1,0 +1,357 @@
+/* Replays recorded requests on a private copy of the state, under the policy and the plugins that
+ * were active at the time. Every C resource belongs to a userdata, so an error cannot leak it. */
+#include "policy/trial/replay_lib.h"
+
+#include <lauxlib.h>
+#include <string.h>
+
+#include "policy/engine/engine.h"
+#include "policy/engine/line_trace.h"
+#include "policy/plugins/plugin_store.h"
+#include "policy/trial/house.h"
+#include "policy/trial/rehearse_report.h"
+#include "policy/trial/request_log.h"
+#include "policy/trial/state_copy.h"
+#include "store/effects/effect.h"
+
+#define REPLAY_TYPE "usher.replay"
+#define TRACE_TYPE  "usher.replay.trace"
+
+struct request_replay {
+    struct state_copy copy; /* Zeroed if the requests are only listed. */
+    struct request_log *log;
+    struct recorded_request request; /* The current request. */
+    struct outcome_reader reader;
+    struct error load_error; /* Why the policy of this moment does not load, if it does not. */
+    size_t argc;
+    struct span argv[RECORDED_ARGUMENTS_MAX];
+};
+
+static void push_span(lua_State *L, struct span s)
+{
+    lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
+}
+
+/* Returns the string at `index`, or an empty span for nil. */
+static struct span optional_span(lua_State *L, int index)
+{
+    struct span s;
+    s.data = luaL_optlstring(L, index, "", &s.len);
+    return s;
+}
+
+/* Returns the replay that is argument 1, and raises an error unless it has a state. */
+static struct request_replay *check_state(lua_State *L)
+{
+    struct request_replay *r = luaL_checkudata(L, 1, REPLAY_TYPE);
+    luaL_argcheck(L, r->copy.policy != NULL, 1, "this replay has no state");
+    return r;
+}
+
+/* ---- Opening and closing ---- */
+
+/* Loads the policy and the plugins that apply to the next log entry. */
+static void load_current_policy(void *arg)
+{
+    struct request_replay *r = arg;
+    error_clear(&r->load_error);
+    (void)state_copy_load_policy(&r->copy, &r->load_error);
+}
+
+/* Creates a store from a snapshot's bytes, or an empty store if there are none. */
+static int load_store(struct span snapshot, struct store **out, struct error *e)
+{
+    if (snapshot.len == 0) {
+        *out = store_new();
+        return *out != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    }
+    struct store_loader *loader = store_load_begin();
+    if (loader == NULL) {
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
+    if (store_load_feed(loader, snapshot.data, snapshot.len, e) != 0) {
+        store_load_abort(loader);
+        return e->code;
+    }
+    return store_load_end(loader, out, e);
+}
+
+/* Implements replay(log, rejections [, snapshot [, zone]]). */
+static int new_replay(lua_State *L)
+{
+    struct error e = { 0 };
+    lua_settop(L, 4);
+    struct request_log_options o = { .entries = optional_span(L, 1),
+                                     .rejections = optional_span(L, 2) };
+    const struct policy_options options = { .seed = { 1, 2 }, .venue_zone = lua_tostring(L, 4) };
+    struct request_replay *r = lua_newuserdatauv(L, sizeof *r, 3);
+    memset(r, 0, sizeof *r);
+    luaL_setmetatable(L, REPLAY_TYPE);
+    static const int borrowed[] = { 1, 2, 4 }; /* The replay points into these arguments. */
+    for (int i = 0; i < 3; i++) {
+        lua_pushvalue(L, borrowed[i]);
+        lua_setiuservalue(L, -2, i + 1);
+    }
+    if (!lua_isnil(L, 3)) {
+        if (load_store(optional_span(L, 3), &r->copy.store, &e) != 0 ||
+            state_copy_open(&r->copy, &options, &e) != 0) {
+            return luaL_error(L, "cannot load the state: %s", e.message);
+        }
+        load_current_policy(r);
+        r->reader.s = o.store = r->copy.store;
+        o.entry_applied = load_current_policy;
+        o.arg = r;
+    }
+    r->log = request_log_open(&o);
+    return r->log != NULL ? 1 : luaL_error(L, "out of memory");
+}
+
+/* Frees a replay when it is collected. */
+static int free_replay(lua_State *L)
+{
+    struct request_replay *r = lua_touserdata(L, 1);
+    request_log_close(r->log);
+    state_copy_close(&r->copy);
+    outcome_reader_free(&r->reader);
+    return 0;
+}
+
+/* ---- Requests ---- */
+
+/* Reads the effects in `in` up to the next one that creates an order, and sets *id to that order's
+ * ID. Returns false if there is none. */
+static bool next_created_order(struct request_replay *r, struct reader *in, struct span *id)
+{
+    struct effect f;
+    struct error ignored;
+    while (reader_left(in) > 0 && effect_decode(in, &f, &r->reader.scratch, &ignored) == 0) {
+        if (f.kind == EFFECT_TAKE || f.kind == EFFECT_SPLIT) {
+            *id = f.kind == EFFECT_TAKE ? f.id : f.id2;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Pushes the current request as a table (`RecordedRequest` in native.lua). */
+static void push_request(lua_State *L, struct request_replay *r)
+{
+    const struct recorded_request *q = &r->request;
+    struct reader effects;
+    struct span id;
+    lua_createtable(L, 0, 8);
+    lua_pushfstring(L, "%I.%s%d", (lua_Integer)q->index, q->logged ? "" : "r", (int)q->number);
+    lua_setfield(L, -2, "id");
+    lua_pushinteger(L, (lua_Integer)q->index);
+    lua_setfield(L, -2, "index");
+    lua_pushinteger(L, (lua_Integer)q->time_ms);
+    lua_setfield(L, -2, "time");
+    push_span(L, q->user);
+    lua_setfield(L, -2, "user");
+    lua_pushstring(L, q->code != 0 ? error_wire(q->code) : NULL);
+    lua_setfield(L, -2, "code");
+    lua_pushboolean(L, q->rebuilt);
+    lua_setfield(L, -2, "rebuilt");
+    lua_createtable(L, (int)r->argc, 0);
+    for (size_t i = 0; i < r->argc; i++) {
+        push_span(L, r->argv[i]);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_setfield(L, -2, "words");
+    lua_newtable(L);
+    reader_init(&effects, q->effects.data, q->effects.len);
+    for (lua_Integer n = 1; next_created_order(r, &effects, &id); n++) {
+        push_span(L, id);
+        lua_rawseti(L, -2, n);
+    }
+    lua_setfield(L, -2, "orders");
+}
+
+/* Implements replay:next(). */
+static int replay_next(lua_State *L)
+{
+    struct request_replay *r = luaL_checkudata(L, 1, REPLAY_TYPE);
+    struct error e = { 0 };
+    while (request_log_next(r->log, &r->request, &e)) {
+        r->argc = recorded_arguments(&r->request, r->argv);
+        if (r->argc > 0) {
+            push_request(L, r);
+            return 1;
+        }
+    }
+    r->request.rebuilt = false;
+    return e.code != 0 ? luaL_error(L, "%s", e.message) : 0;
+}
+
+/* Makes the VM give new orders the IDs that they originally got. It uses the last ID first. */
+static void preset_order_ids(struct request_replay *r)
+{
+    struct pregenerated_ids *preset = &r->copy.policy->pregenerated;
+    struct reader effects;
+    struct span id;
+    reader_init(&effects, r->request.effects.data, r->request.effects.len);
+    preset->count = 0;
+    while (preset->count < POLICY_LOOK_AHEAD && next_created_order(r, &effects, &id)) {
+        if (id.len == ORDER_ID_BYTES && store_order(r->copy.store, id) == NULL) {
+            memmove(preset->ids[1], preset->ids[0], preset->count++ * ORDER_ID_BYTES);
+            memcpy(preset->ids[0], id.data, ORDER_ID_BYTES);
+        }
+    }
+}
+
+/* Evaluates the current request, undoes its effects, and returns whether it got the recorded error
+ * code, places, price and expiry time. */
+static bool evaluate_request(struct request_replay *r, const struct policy_user *user)
+{
+    struct state_copy *c = &r->copy;
+    struct policy_response *a = &c->response;
+    struct outcome was = { 0 }, now = { 0 };
+    buf_clear(&a->fields);
+    buf_clear(&c->changes);
+    error_clear(&a->error);
+    a->code = call_parse(c->registry, r->argc, r->argv, &c->call, &a->error);
+    if (a->code == 0) {
+        preset_order_ids(r);
+        store_tx_begin(c->store);
+        policy_evaluate(c->policy, c->store, &c->call, user, r->request.time_ms, r->request.index,
+                        a);
+        struct span effects = store_tx_effects(c->store);
+        buf_put(&c->changes, effects.data, effects.len);
+        store_tx_undo(c->store);
+    }
+    outcome_add(&r->reader, r->request.effects, &was);
+    outcome_add(&r->reader, buf_span(&c->changes), &now);
+    return a->code == r->request.code && was.places_hash == now.places_hash &&
+           was.money == now.money && was.hold_ms == now.hold_ms;
+}
+
+/* Implements replay:run(user). */
+static int replay_run(lua_State *L)
+{
+    struct request_replay *r = check_state(L);
+    luaL_argcheck(L, r->request.rebuilt, 1, "the request's state was not rebuilt");
+    lua_pushboolean(L, evaluate_request(r, house_check_user(L, 2)));
+    return 1 + house_push_response(L, &r->copy.response);
+}
+
+/* Implements replay:run_new(words, user, now_ms). */
+static int replay_run_new(lua_State *L)
+{
+    struct request_replay *r = check_state(L);
+    uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 4);
+    size_t count;
+    const struct span *words = house_check_words(L, 2, &count);
+    state_copy_run(&r->copy, words, count, house_check_user(L, 3), now_ms);
+    return house_push_response(L, &r->copy.response);
+}
+
+/* Implements replay:policy(). */
+static int replay_policy(lua_State *L)
+{
+    struct request_replay *r = check_state(L);
+    struct policy_record record;
+    uint32_t version = policy_version(r->copy.policy);
+    bool stored = version != 0 && store_policy(r->copy.store, version, &record);
+    lua_pushinteger(L, version);
+    push_span(L, stored ? record.bundle : SPAN_EMPTY);
+    plugins_push(L, r->copy.store, true);
+    lua_pushstring(L, r->load_error.code != 0 ? r->load_error.message : NULL);
+    return 4;
+}
+
+/* Appends a stored value to the list on top of the Lua stack. */
+static bool append_value(void *arg, const struct kv *kv)
+{
+    lua_State *L = arg;
+    push_span(L, kv->value);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    return true;
+}
+
+/* Implements replay:values(prefix). */
+static int replay_values(lua_State *L)
+{
+    const struct request_replay *r = check_state(L);
+    struct span prefix = optional_span(L, 2);
+    lua_newtable(L);
+    store_keys(r->copy.store, prefix, SPAN_EMPTY, append_value, L);
+    return 1;
+}
+
+/* Implements files(bundle). */
+static int bundle_files(lua_State *L)
+{
+    struct span bundle = optional_span(L, 1), name, text;
+    struct reader r;
+    reader_init(&r, bundle.data, bundle.len);
+    lua_newtable(L);
+    while (bundle.len > 0 && policy_bundle_next(&r, &name, &text) == 0) {
+        push_span(L, name);
+        push_span(L, text);
+        lua_rawset(L, -3);
+    }
+    return 1;
+}
+
+/* ---- Traces ---- */
+
+/* Implements trace(owner, builtins [, stop, query]). */
+static int new_trace(lua_State *L)
+{
+    bool of_replay = luaL_testudata(L, 1, REPLAY_TYPE) != NULL;
+    struct policy *p = of_replay ? check_state(L)->copy.policy : house_check_policy(L, 1);
+    const struct line_trace_options o = { .builtins = lua_toboolean(L, 2),
+                                          .stop = (uint64_t)luaL_optinteger(L, 3, 0),
+                                          .query = optional_span(L, 4) };
+    struct line_trace **box = lua_newuserdatauv(L, sizeof(struct line_trace *), 1);
+    *box = NULL;
+    luaL_setmetatable(L, TRACE_TYPE);
+    lua_pushvalue(L, 1);
+    lua_setiuservalue(L, -2, 1); /* The VM must outlive the trace. */
+    *box = line_trace_start(p, &o);
+    return *box != NULL ? 1 : luaL_error(L, "out of memory");
+}
+
+/* Stops tracing when a trace is closed or collected. */
+static int free_trace(lua_State *L)
+{
+    struct line_trace **box = lua_touserdata(L, 1);
+    line_trace_free(*box);
+    *box = NULL;
+    return 0;
+}
+
+/* Implements trace:finish(). */
+static int trace_finish(lua_State *L)
+{
+    struct line_trace **box = luaL_checkudata(L, 1, TRACE_TYPE);
+    luaL_argcheck(L, *box != NULL, 1, "the trace has finished");
+    struct span json = line_trace_json(*box);
+    if (json.len == 0) {
+        return luaL_error(L, "out of memory");
+    }
+    push_span(L, json);
+    (void)free_trace(L);
+    return 1;
+}
+
+void replay_lib_open(lua_State *L)
+{
+    static const luaL_Reg replay_methods[] = { { "next", replay_next },
+                                               { "run", replay_run },
+                                               { "run_new", replay_run_new },
+                                               { "policy", replay_policy },
+                                               { "values", replay_values },
+                                               { "__gc", free_replay },
+                                               { NULL, NULL } };
+    static const luaL_Reg trace_methods[] = { { "finish", trace_finish },
+                                              { "__close", free_trace },
+                                              { "__gc", free_trace },
+                                              { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "replay", new_replay }, { "trace", new_trace }, { "files", bundle_files }, { NULL, NULL }
+    };
+    house_new_class(L, REPLAY_TYPE, replay_methods);
+    house_new_class(L, TRACE_TYPE, trace_methods);
+    luaL_newlib(L, functions);
+}
