@@ -306,6 +306,7 @@ enable_testing()
 # Only ./dev proof runs these tests. They are the longest, and ./dev test must stay under 12 minutes.
 set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
     spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
+    spec/functional/debug_adapter spec/functional/replay_window
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
     spec/functional/http_rolling spec/functional/jobs_failover spec/functional/new_cluster_indices
