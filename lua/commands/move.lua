@@ -69,7 +69,7 @@ local function nearest(tx, order, seats, gains)
         if not place.seat or place.event ~= gains[1].event then return nil end
         at[place.label] = i
     end
-    for _, block in ipairs(tx:near(gains[1].seat, #gains, 6)) do
+    for _, block in ipairs(require("engine.alternatives").near(tx, gains, { most = 6 })) do
         local all = {}
         for i, place in ipairs(seats) do
             local other = place.event == gains[1].event and block[at[place.label]]

@@ -64,8 +64,37 @@ local function score_near(tx, events, seat)
     return { by = "focal", x = seat.x, y = seat.y }
 end
 
+--- Counts the wheelchair spaces among some numbered seats.
+local function count_wheelchair_spaces(places)
+    local count = 0
+    for _, place in ipairs(places) do
+        if place.seat.accessible then count = count + 1 end
+    end
+    return count
+end
+
+--- Returns free blocks near the requested seats, as tx:near does. If the request has wheelchair spaces, every block has
+--- as many, at the same positions in the list. They are rare, so they are then sought everywhere and in any category.
+---@param tx Tx
+---@param wanted Place[] The requested places, which must be numbered seats of one event.
+---@param options NearOptions It is modified.
+---@return Seat[][]
+function M.near(tx, wanted, options)
+    local wheelchairs = count_wheelchair_spaces(wanted)
+    if wheelchairs == 0 then return tx:near(wanted[1].seat, #wanted, options) end
+    options.wheelchairs, options.far, options.any = wheelchairs, true, true
+    local blocks = tx:near(wanted[1].seat, #wanted, options)
+    for _, block in ipairs(blocks) do
+        local by_access = { [true] = {}, [false] = {} }
+        for _, seat in ipairs(block) do table.insert(by_access[seat.accessible], seat) end
+        for i, place in ipairs(wanted) do block[i] = table.remove(by_access[place.seat.accessible], 1) end
+    end
+    return blocks
+end
+
 --- Finds as many adjacent free seats as were requested, in any category. With several events, it finds the same seats
---- at each. Returns nil if there are none. The caller must still evaluate the whole request with these seats.
+--- at each. Returns nil if there are none, or if they would lack a requested wheelchair space. The caller must still
+--- evaluate the whole request with these seats.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats.
 ---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } It gives up `leaves`.
@@ -82,7 +111,10 @@ function M.find(tx, wanted, request)
     if not done or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
     local at, out = {}, {}
     for e, event in ipairs(events) do at[event] = (e - 1) * count end
-    for i, place in ipairs(wanted) do out[i] = seats[at[place.event] + index[place.label]] end
+    for i, place in ipairs(wanted) do
+        out[i] = seats[at[place.event] + index[place.label]]
+        if place.seat.accessible and not out[i].accessible then return nil end
+    end
     return out
 end
 

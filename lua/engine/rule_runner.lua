@@ -441,14 +441,23 @@ local function resolve_seats(ask, list)
     return out
 end
 
--- Returns the blocks to try as alternatives: the rule's own suggestion first, and then free blocks nearby.
-local function candidates(tx, ask, denial)
-    local list = {}
-    if type(denial.alternative) == "table" then list[1] = resolve_seats(ask, denial.alternative) end
-    for _, block in ipairs(tx:near(ask.gains[1].seat, #ask.gains,
-        { most = TRIES, singles = denial.singles, leaves = ask.leaves })) do
-        list[#list + 1] = block
+-- Returns whether a rule's own suggestion keeps each requested wheelchair space.
+local function keeps_access(ask, seats)
+    for i, place in ipairs(ask.gains) do
+        if place.seat.accessible and not (type(seats[i]) == "userdata" and seats[i].accessible) then return false end
     end
+    return true
+end
+
+-- Returns the blocks to try as alternatives: the rule's own suggestion first, and then free blocks nearby. They have as
+-- many wheelchair spaces as the request, unless it was rejected because the buyer may not use such a space.
+local function candidates(tx, ask, denial)
+    local options = { most = TRIES, singles = denial.singles, leaves = ask.leaves }
+    local named = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
+    if named and named.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
+    local list = alternatives.near(tx, ask.gains, options)
+    local own = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
+    if own and keeps_access(ask, own) then table.insert(list, 1, own) end
     return list
 end
 

@@ -106,6 +106,7 @@
 ---@field section? boolean Whether to search only the seat's section.
 ---@field far? boolean Whether to search the whole chart, however long that takes.
 ---@field any? boolean Whether to accept seats of any category.
+---@field wheelchairs? integer The exact number of wheelchair spaces in each block. Companion seats are then allowed.
 ---@field leaves? SeatLike[] Seats to treat as free.
 
 --- The record of one policy deployment.

@@ -7,8 +7,8 @@
  * and moves outwards, giving up after NEAR_SEATS_MAX seats unless `far` is set.
  *
  * A block never crosses an aisle or the end of a row. It has the seat's category unless `any` is
- * set, and includes wheelchair or companion seats only if the original seat is one. Given an area,
- * the search finds other areas, with the same limit. */
+ * set, and includes wheelchair or companion seats only if the original seat is one or `wheelchairs`
+ * is set. Given an area, the search finds other areas, with the same limit. */
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
@@ -25,6 +25,8 @@ struct near {
     const struct event *ev;
     const struct places *leaves; /* Places to treat as free, or NULL. */
     uint32_t count, category, examined, section;
+    lua_Integer
+        wheelchairs; /* The wheelchair spaces that a block must have, or 0 for any number. */
     lua_Integer results_max;
     bool any, far, one_section;
     enum single worst;               /* The worst kind of single seat that a block may leave. */
@@ -66,11 +68,16 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
     if (row->first + row->count - seat < n->count) {
         return false;
     }
+    lua_Integer wheelchairs = 0;
     for (uint32_t i = 0; i < n->count; i++) {
         if (!is_eligible(n, seat + i) ||
             (i + 1 < n->count && (chart_seat_flags(n->ev->chart, seat + i) & CHART_AISLE_AFTER))) {
             return false;
         }
+        wheelchairs += (chart_seat_flags(n->ev->chart, seat + i) & CHART_ACCESSIBLE) != 0;
+    }
+    if (n->wheelchairs > 0 && wheelchairs != n->wheelchairs) {
+        return false;
     }
     return n->worst == SINGLE_INSIDE ||
            single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
@@ -136,9 +143,8 @@ static enum single check_singles(lua_State *L)
  * n->leaves alive. */
 static void read_options(lua_State *L, int index, struct near *n)
 {
-    static const char *const names[] = {
-        "most", "singles", "section", "far", "any", "leaves", NULL
-    };
+    static const char *const names[] = { "most", "singles",     "section", "far",
+                                         "any",  "wheelchairs", "leaves",  NULL };
     if (lua_isnoneornil(L, index)) {
         return;
     }
@@ -156,6 +162,7 @@ static void read_options(lua_State *L, int index, struct near *n)
         case 2: n->one_section = lua_toboolean(L, -1); break;
         case 3: n->far = lua_toboolean(L, -1); break;
         case 4: n->any = lua_toboolean(L, -1); break;
+        case 5: n->wheelchairs = vm_check_integer(L, -1, "wheelchairs"); break;
         default: lua_copy(L, -1, index + 1); break;
         }
     }
@@ -253,6 +260,10 @@ int tx_near(lua_State *L)
     n.section = chart_row(n.ev->chart, chart_seat_row(n.ev->chart, seat)).section;
     n.special = chart_seat_flags(n.ev->chart, seat);
     read_options(L, 4, &n);
+    luaL_argcheck(L, n.wheelchairs >= 0, 4, "wheelchairs must not be negative");
+    if (n.wheelchairs > 0) {
+        n.special = CHART_ACCESSIBLE | CHART_COMPANION;
+    }
     luaL_argcheck(L, n.results_max >= 1 && n.results_max <= NEAR_BLOCKS_MAX, 4,
                   "1 to 16 blocks expected");
     if (n.ev->counts[SEAT_FREE] + (n.leaves != NULL ? n.leaves->count : 0) >= n.count) {
