@@ -56,6 +56,22 @@ end
 
 local function title_of(translate, event) return event.title or translate("event", { event = event.id }) end
 
+--- Returns a seat's name, such as "Stalls, Row C, seat 4".
+---@param seat MailSeat
+local function seat_name(translate, seat)
+    if type(seat) == "string" then return seat end
+    local name = translate(seat.table and "seat_at_table" or "seat_in_row", seat)
+    return seat.section and seat.section .. ", " .. name or name
+end
+
+--- Returns the sentence that lists some seats.
+---@param seats MailSeat[]
+local function seats_line(translate, seats)
+    local names = {}
+    for i, seat in ipairs(seats) do names[i] = seat_name(translate, seat) end
+    return translate("seats", { seats = table.concat(names, "; ") })
+end
+
 --- Returns the view of one event: its title, its details and its tickets. It adds the QR codes to `attachments`.
 ---@param event MailEvent
 local function event_section(translate, event, site, attachments)
@@ -63,13 +79,13 @@ local function event_section(translate, event, site, attachments)
     local lines = section.lines
     lines[#lines + 1] = event.starts_at and format_time(translate, event.starts_at, event)
     lines[#lines + 1] = event.place
-    lines[#lines + 1] = event.seats and translate("seats", { seats = table.concat(event.seats, ", ") })
+    lines[#lines + 1] = event.seats and seats_line(translate, event.seats)
     for i, ticket in ipairs(event.tickets or {}) do
-        local parts, id = { ticket.section }, #attachments < IMAGES_MAX and "ticket-" .. #attachments + 1
-        parts[#parts + 1] = ticket.seat
+        local parts = { seat_name(translate, ticket.seat) }
+        local id = #attachments < IMAGES_MAX and "ticket-" .. #attachments + 1
         parts[#parts + 1] = ticket.type and (translate("type_" .. ticket.type) or ticket.type)
         section.tickets[i] = { label = table.concat(parts, " · "), code = ticket.code, image = id and "cid:" .. id,
-            alt = translate("qr_code", { seat = ticket.seat }) }
+            alt = translate("qr_code", { seat = parts[1] }) }
         if id then
             table.insert(attachments, { name = id .. ".png", type = "image/png", id = id,
                 body = qr.png(site and site .. "/t/" .. ticket.code or ticket.code) })
@@ -104,7 +120,7 @@ local function calendar_file(translate, facts, now_ms)
             entries[#entries + 1] = { uid = ("usher-%s-%s"):format(facts.job.order, event.id),
                 revision = facts.revision, starts_at = event.starts_at, minutes = event.minutes, place = event.place,
                 title = title_of(translate, event),
-                description = translate("seats", { seats = table.concat(seats, ", ") }) }
+                description = seats_line(translate, seats) }
         end
     end
     return entries[1] and { name = "event.ics", type = "text/calendar; charset=UTF-8",

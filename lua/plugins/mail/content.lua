@@ -1,9 +1,13 @@
 --- Reads everything that a mail shows in one transaction, at the time when the mail is sent.
 local crypto = require "usher.crypto"
+local tickets = require "usher.tickets"
 
 local M = {}
 
 local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150 -- These keep a job's data within its limit.
+
+--- The parts of a seat's name, or the text for anything else.
+---@alias MailSeat string|{ section?: string, row: string, number: string, table?: string }
 
 ---@class MailEvent
 ---@field id string
@@ -13,8 +17,8 @@ local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150 -- Thes
 ---@field utc_offset_ms? integer
 ---@field zone? string
 ---@field minutes? integer The event's length.
----@field seats? string[] The labels of cancelled seats.
----@field tickets? { code: string, seat: string, row?: string, type?: string }[]
+---@field seats? MailSeat[] The cancelled or offered seats.
+---@field tickets? { code: string, seat: MailSeat, type?: string }[]
 
 ---@class MailFacts
 ---@field later_ms? integer The mail is not due yet.
@@ -60,20 +64,20 @@ local function describe_event(event)
         minutes = minutes and minutes > 0 and minutes or nil }
 end
 
---- Groups places by their event, and lists their labels. A very long list is shortened.
+--- Groups places by their event, and lists their names. A very long list is shortened.
 ---@param places Place[]
 ---@return MailEvent[]
 function M.describe_places(places)
     local events, by_id = json.list {}, {}
-    for _, place in ipairs(places) do
+    for i, place in ipairs(places) do
         local id = place.event and place.event.id
         if id and not by_id[id] and #events < GONE_EVENTS_MAX then
             by_id[id] = describe_event(place.event)
             events[#events + 1], by_id[id].seats = by_id[id], {}
         end
         local seats = by_id[id] and by_id[id].seats
-        if seats then
-            seats[math.min(#seats, GONE_SEATS_MAX) + 1] = #seats >= GONE_SEATS_MAX and "…"
+        if seats and seats[#seats] ~= "…" then
+            seats[#seats + 1] = i > GONE_SEATS_MAX and "…" or place.seat and tickets.describe(place.seat)
                 or place.area and ("%d × %s"):format(place.count, place.label) or place.label
         end
     end
@@ -91,8 +95,8 @@ local function describe_tickets(tx, order, only)
         end
         if by_id[id] then
             local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
-            table.insert(by_id[id].tickets, { code = ticket.code, seat = ticket.seat, type = ticket.type,
-                section = seat and seat.section ~= "main" and seat.section or nil })
+            table.insert(by_id[id].tickets, { code = ticket.code, type = ticket.type,
+                seat = seat and tickets.describe(seat) or ticket.seat })
         end
     end
     return events

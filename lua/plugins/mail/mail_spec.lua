@@ -55,6 +55,20 @@ describe("the mail plugin", function()
         assert_has(mail.attachments[3].body, "\r\nDTSTART:20260110T183000Z\r\n")
     end)
 
+    it("names the section, row and seat of each ticket", function()
+        local house = new_house()
+        house:grants [=[add-event 2 '[{"section":"Stalls","row":"A","seats":4},
+            {"section":"Balcony","row":"A","seats":4}]' --attributes '{"start":"2026-01-10 19:30"}']=]
+        local order = house:grants(("hold 2 %s Balcony-A3"):format(ANN)).order
+        house:grants(("set-order %s --metadata '%s'"):format(order, contact(nil, "de")))
+        house:grants(("confirm %s --method card"):format(order))
+        local mail = only_mail(house)
+        assert_has(mail.text, "Balcony, Reihe A, Platz 3: ")
+        assert_has(mail.attachments[2].body, "Balcony\\, Reihe A\\, Platz 3")
+        house:grants("cancel " .. order)
+        assert_has(only_mail(house).text, "Plätze: Balcony, Reihe A, Platz 3")
+    end)
+
     it("writes in the buyer's language, or else in the venue's", function()
         local house = new_house { language = "fr" }
         for i, case in ipairs { { "de-AT", "Samstag, 10. Januar" }, { "es", "25,00 EUR" }, { "fi", "Vos billets" } } do
@@ -81,7 +95,7 @@ describe("the mail plugin", function()
         assert.equal("Your tickets have changed: Hamlet", only_mail(house).subject)
         house:grants(("cancel %s A3"):format(order))
         local mail = only_mail(house)
-        for _, part in ipairs { "Seats: A3", "25.00 EUR will be refunded", "remain valid" } do
+        for _, part in ipairs { "Seats: Row A, seat 3", "25.00 EUR will be refunded", "remain valid" } do
             assert_has(mail.text, part)
         end
         house:grants("refund " .. order)

@@ -1,11 +1,11 @@
 --- Moves an order to another date, which is another event with the same title.
-local money = require "usher.money"
+local formats = require "formats"
 local terms = require "terms"
 local words = require "words"
 
 local M = {}
 
-local CHOICES_MAX = 30
+local CHOICES_MAX, EVENTS_PER_PAGE = 30, 200
 local BUDGET_PERCENT = 40 -- The search for dates ends here, so that the page's other forms still load.
 
 --- Returns the order's event, or nil if it has seats at several.
@@ -37,13 +37,27 @@ local function same_places(order, event)
     return places
 end
 
+--- Returns adjacent seats at another event with a wheelchair space for each one that the order has, or nil.
+local function accessible_places(tx, order, event, wheelchairs)
+    local start = event:seat(order.seats[1].label)
+    local block = start and tx:near(start, #order.seats, { wheelchairs = wheelchairs, far = true, most = 1 })[1]
+    if not block then return nil end
+    local by_access, places = { [true] = {}, [false] = {} }, {}
+    for _, seat in ipairs(block) do table.insert(by_access[seat.accessible], seat) end
+    for i, old in ipairs(order.seats) do
+        places[i] = { seat = table.remove(by_access[old.seat.accessible], 1), type = old.type, data = old.data }
+    end
+    return places
+end
+
 --- Returns the best adjacent seats of the order's category at another event, or nil.
 local function best_places(tx, order, event)
-    local old, types = order.seats, {}
+    local old, types, wheelchairs = order.seats, {}, 0
     for i, place in ipairs(old) do
         if place.area or place.category ~= old[1].category then return nil end
-        types[i] = place.type or ""
+        types[i], wheelchairs = place.type or "", wheelchairs + (place.seat.accessible and 1 or 0)
     end
+    if wheelchairs > 0 then return accessible_places(tx, order, event, wheelchairs) end
     local has_category = false
     for _, name in ipairs(event:categories()) do has_category = has_category or name == old[1].category end
     local found = has_category and tx:best { event = event, count = #old, category = old[1].category, types = types,
@@ -70,23 +84,22 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param most? integer
----@return { value: string, label: string }[]
+---@return { value: string, label: Label }[]
 function M.choices(tx, order, most)
-    local from, choices, page = event_of(order), json.list {}, tx:events()
+    local from, choices = event_of(order), json.list {}
+    local page = tx:events_by_start { from = tx.now, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
             if #choices >= (most or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
             if places then
-                local labels = {}
-                for i, place in ipairs(places) do labels[i] = (place.seat or place.area).label end
-                choices[#choices + 1] = { value = event.id, label = ("%s · %s · %s"):format(
-                    terms.format_time(event.starts_at, event), table.concat(labels, ", "),
-                    money.format(price, order.currency)) }
+                choices[#choices + 1] = { value = event.id, label = formats.join {
+                    formats.time(event.starts_at, event, true), formats.places(places),
+                    formats.amount(price, order.currency) } }
             end
         end
-        page = tx:events(page[#page])
+        page = tx:events_by_start { after = page[#page], limit = EVENTS_PER_PAGE }
     end
     return choices
 end
@@ -112,7 +125,7 @@ function M.change(tx, req)
     local refund = paid - order.paid
     local key = order.balance > 0 and "change_balance" or refund > 0 and "change_refunded" or "change_done"
     return { balance = order.balance, refund = refund,
-        message = words.label(key, { amount = money.format(math.max(order.balance, refund), order.currency) }) }
+        message = words.label(key, { amount = formats.amount(math.max(order.balance, refund), order.currency) }) }
 end
 
 return M

@@ -1,7 +1,7 @@
 -- Lets buyers cancel, change the date, pass tickets on and offer them for resale, on the venue's terms. Each is a form
 -- on the page of the buyer's order. See docs/guides/self-service.md.
 local dates = require "dates"
-local money = require "usher.money"
+local formats = require "formats"
 local resale = require "resale"
 local terms = require "terms"
 local words = require "words"
@@ -15,7 +15,7 @@ local function cancel(tx, req)
         { keep = count * tx.plugin.settings.cancel_fee, owed = true })
     local refund = paid - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
-        { amount = money.format(refund, order.currency) }) }
+        { amount = formats.amount(refund, order.currency) }) }
 end
 
 --- Returns a random guest ID for the recipient of passed-on tickets. A browser becomes this guest by opening the link

@@ -3,6 +3,7 @@
 --- An offered ticket is cancelled, which voids its code and lets the waiting list have the seat. The venue keeps the
 --- seller's money until the offer ends in one of two ways: the seller is refunded, or gets the seat back as a new order
 --- that this money pays for. Each ticket on offer has the key offer/EVENT/LABEL/NUMBER, so the oldest sorts first.
+local formats = require "formats"
 local terms = require "terms"
 local url = require "usher.url"
 local words = require "words"
@@ -104,7 +105,7 @@ function M.offer(tx, req)
     tx:set("number", number)
     count_offers(tx, order.id, count)
     return { ends_at = ends_at,
-        message = words.label("resale_done", { deadline = terms.format_time(ends_at, places[#places].event) }) }
+        message = words.label("resale_done", { deadline = formats.time(ends_at, places[#places].event) }) }
 end
 
 -- ---- Following the next buyer ----

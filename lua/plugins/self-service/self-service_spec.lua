@@ -38,7 +38,11 @@ end
 describe("cancelling", function()
     it("keeps the fee and the non-refundable charges", function()
         local house, ann, order = new_house { cancel_fee = 300 }
-        assert.matches("until 2026%-01%-19 19:30.*3.00 EUR", forms(ann, order)["cancel-tickets"].text.en)
+        local form = forms(ann, order)["cancel-tickets"]
+        assert.matches("until 19 January 2026, 19:30 UTC.*€3%.00", form.text.en)
+        assert.matches("bis 19%. Januar 2026, 19:30 UTC.*3,00\u{a0}€", form.text.de)
+        assert.matches("hasta el 19 de enero de 2026, 19:30", form.text.es)
+        assert.equal("Rang A, place 2", form.fields[1].choices[3].label.fr)
         ann:grants(("cancel-tickets %s 1:A2"):format(order), { refund = 2200 })
         assert.same({ "booked", 3000, 0, 2200 }, money(house, order))
         ann:grants(("cancel-tickets %s all"):format(order))
@@ -86,12 +90,23 @@ describe("every action", function()
 end)
 
 describe("changing the date", function()
+    it("lists the dates by start, groups thousands, and keeps a wheelchair space", function()
+        local house = test.house { policy = POLICY, rows = { "A: w...", "B: ...w" },
+            events = { ["1"] = event(20), ["10"] = event(29, 123356), ["2"] = event(21) } }
+        house:install "."
+        local order = house:grants("book 1 ann A1 --method card").order
+        house:grants "book 10 bob A1"
+        local choices = forms(house:as { guest = "ann" }, order)["change-date"].fields[1].choices
+        assert.same({ "2", "10" }, { choices[1].value, choices[2].value })
+        assert.equal("Do. 29. Januar 2026, 19:30 UTC · Reihe B, Platz 4 · 1.234,56\u{a0}€", choices[2].label.de)
+    end)
+
     it("offers the other dates of the title, and settles the difference and the fee", function()
         local house, ann, order = new_house { change_fee = 200 }
         house:grants "book 3 bob A1"
         local choices = forms(ann, order)["change-date"].fields[1].choices
         assert.same({ "2", "3" }, { choices[1].value, choices[2].value, choices[3] })
-        assert.matches("A1, A2 · 42.00 EUR", choices[1].label)
+        assert.equal("Wed 21 January 2026, 19:30 UTC · Row A, seats 1, 2 · €42.00", choices[1].label.en)
         ann:refuses(("change-date %s 4"):format(order), { code = "DENIED" })
         ann:grants(("change-date %s 2"):format(order), { refund = 600 })
         ann:grants(("change-date %s 3"):format(order), { balance = 2400 })
@@ -117,7 +132,7 @@ describe("passing a ticket on", function()
         local mail = house:sent_mail()[1]
         assert.equal("bob@example.org", mail.to)
         assert.matches("/orders/%w+#", mail.text)
-        house:grants("scan " .. mail.text:match "A1: (%S+)")
+        house:grants("scan " .. mail.text:match "Row A, seat 1: (%S+)")
         house:grants("scan " .. first_code(house, order))
     end)
 end)

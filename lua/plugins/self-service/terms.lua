@@ -1,7 +1,6 @@
 --- Decides which tickets of an order a buyer may change. An action is "cancel", "change", "pass" or "resale".
-local money = require "usher.money"
+local formats = require "formats"
 local tickets = require "usher.tickets"
-local time = require "usher.time"
 local words = require "words"
 
 local M = {}
@@ -15,15 +14,6 @@ local CHOICES_MAX = 100
 function M.deadline(tx, event)
     if not (event and event.starts_at) or event.attributes.self_service == false then return 0 end
     return event.starts_at - tx.plugin.settings.deadline
-end
-
---- Formats a time as the clocks at the event show it, in a form that needs no translation.
----@param ms integer
----@param event Event
----@return string
-function M.format_time(ms, event)
-    local date = event.time_zone and time.date(ms, event.time_zone) or time.date(ms + (event.utc_offset_ms or 0))
-    return ("%s %s%s"):format(date.date, date.time:sub(1, 5), event.utc_offset_ms and "" or " UTC")
 end
 
 --- Returns the key of the text that explains why the action is not possible for the whole order, or nil.
@@ -94,9 +84,9 @@ function M.choices(tx, order, action)
         local place = entry.place
         all_allowed = all_allowed and not entry.obstacle
         if not entry.obstacle and #choices < CHOICES_MAX then
-            local label = place.area and ("1 × %s %s"):format(place.label, place.type or "") or place.label
-            choices[#choices + 1] = { value = entry.value,
-                label = spans_events and M.format_time(place.event.starts_at, place.event) .. " · " .. label or label }
+            local label = formats.places { M.part_of(place, 1) }
+            if spans_events then label = formats.join { formats.time(place.event.starts_at, place.event), label } end
+            choices[#choices + 1] = { value = entry.value, label = label }
         end
     end
     if all_allowed and (#list > 1 or list[1].place.count > 1) then
@@ -118,7 +108,7 @@ function M.describe(tx, order, action)
     end
     local fee = tx.plugin.settings[action .. "_fee"] or 0
     return words.label({ action .. "_text", "deadline", fee > 0 and "fee" or nil },
-        { deadline = M.format_time(M.deadline(tx, earliest), earliest), fee = money.format(fee, order.currency) })
+        { deadline = formats.time(M.deadline(tx, earliest), earliest), fee = formats.amount(fee, order.currency) })
 end
 
 return M

@@ -96,13 +96,16 @@ local TEXTS = {
 
 --- Returns a text in all languages, with its `{placeholders}` filled in.
 ---@param keys string|string[] The text's key, or the keys of several sentences.
----@param values? table<string, string>
+---@param values? table<string, Label>
 ---@return Label
 function M.label(keys, values)
     local label = {}
     for _, key in ipairs(type(keys) == "table" and keys or { keys }) do
         for language, text in pairs(TEXTS[key]) do
-            label[language] = (label[language] and label[language] .. " " or "") .. text:gsub("{(%w+)}", values or {})
+            local filled = text:gsub("{(%w+)}", function(name)
+                return type(values[name]) == "table" and values[name][language] or values[name]
+            end)
+            label[language] = (label[language] and label[language] .. " " or "") .. filled
         end
     end
     return label

@@ -4,20 +4,31 @@ local crypto = require "usher.crypto"
 local html = require "usher.html"
 local money = require "usher.money"
 
+local TEXTS = {
+    en = { title = "Test payment", notice = "This is a test. No money is charged.", pay = "Pay %s", point = ".",
+        decline = "Pretend that the card was declined", back = "Go back without paying" },
+    de = { title = "Testzahlung", notice = "Dies ist ein Test. Es wird kein Geld abgebucht.", pay = "%s bezahlen",
+        decline = "Eine abgelehnte Karte simulieren", back = "Zurück, ohne zu bezahlen" },
+    es = { title = "Pago de prueba", notice = "Esto es una prueba. No se cobra nada.", pay = "Pagar %s",
+        decline = "Simular una tarjeta rechazada", back = "Volver sin pagar" },
+    fr = { title = "Paiement test", notice = "Ceci est un test. Aucune somme n’est débitée.", pay = "Payer %s",
+        decline = "Simuler une carte refusée", back = "Revenir sans payer" },
+}
+
 local CHECKOUT_PAGE = html.template [[<!doctype html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark"><title>Test payment</title>
+<html lang="{{language}}"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark"><title>{{title}}</title>
 <style>
   body { font: 1.1rem/1.5 system-ui, sans-serif; max-width: 26rem; margin: 3rem auto; padding: 0 1rem }
   .notice { padding: .75rem 1rem; border-radius: .5rem; background: #ffe08a; color: #3d2e00 }
   button { display: block; width: 100%; margin: .75rem 0; padding: .75rem; font: inherit }
 </style>
-<main><h1>Test payment</h1>
-<p class="notice">This is a test. No money is charged.</p>
+<main><h1>{{title}}</h1>
+<p class="notice">{{notice}}</p>
 <form method="post">
-  <button name="outcome" value="paid">Pay {{amount}}</button>
-  <button name="outcome" value="failed">Pretend that the card was declined</button>
-  <button name="outcome" value="open">Go back without paying</button>
+  <button name="outcome" value="paid">{{pay}}</button>
+  <button name="outcome" value="failed">{{decline}}</button>
+  <button name="outcome" value="open">{{back}}</button>
 </form></main></html>]]
 
 local function is_allowed(ctx) return crypto.equal(ctx.secrets.allow, "free tickets") end
@@ -34,13 +45,21 @@ local function fetch(ctx, attempt)
     return { status = outcome, amount = attempt.amount, currency = attempt.currency }
 end
 
+--- Returns the HTML of the checkout page in the buyer's language.
+local function render_checkout(attempt)
+    local contact = (usher.order { attempt.parts[1].order } or {}).contact
+    local language = type(contact) == "table" and TEXTS[contact.language] and contact.language or "en"
+    local texts = TEXTS[language]
+    local amount = money.format(attempt.amount, attempt.currency):gsub("%.", texts.point or ",")
+    return CHECKOUT_PAGE { language = language, title = texts.title, notice = texts.notice,
+        pay = texts.pay:format(amount), decline = texts.decline, back = texts.back }
+end
+
 --- Shows the checkout page, or stores the outcome that the buyer chose on it.
 local function checkout_page(ctx, req)
     local attempt = is_allowed(ctx) and usher.payment { req.params.payment, provider = ctx.name }
     if not attempt then return { status = 404, body = "There is no such payment." } end
-    if attempt.status == "open" and req.method ~= "POST" then
-        return { html = CHECKOUT_PAGE { amount = money.format(attempt.amount, attempt.currency) } }
-    end
+    if attempt.status == "open" and req.method ~= "POST" then return { html = render_checkout(attempt) } end
     if attempt.status == "open" and (req.form.outcome == "paid" or req.form.outcome == "failed") then
         assert(usher.set_payment { attempt.payment, data = { outcome = req.form.outcome } })
     end

@@ -31,6 +31,8 @@ return {
     order = "Bestellung {order}",
     event = "Veranstaltung {event}",
     seats = "Plätze: {seats}",
+    seat_in_row = "Reihe {row}, Platz {number}",
+    seat_at_table = "{table}, Platz {number}",
     qr_code = "QR-Code für {seat}",
     type_child = "Kind",
     type_student = "Studierende",

@@ -30,6 +30,8 @@ return {
     order = "Order {order}",
     event = "Event {event}",
     seats = "Seats: {seats}",
+    seat_in_row = "Row {row}, seat {number}",
+    seat_at_table = "{table}, seat {number}",
     qr_code = "QR code for {seat}",
     type_child = "Child",
     type_student = "Student",

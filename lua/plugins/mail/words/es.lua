@@ -30,6 +30,8 @@ return {
     order = "Pedido {order}",
     event = "Evento {event}",
     seats = "Plazas: {seats}",
+    seat_in_row = "Fila {row}, asiento {number}",
+    seat_at_table = "{table}, asiento {number}",
     qr_code = "Código QR de {seat}",
     type_child = "Niño",
     type_student = "Estudiante",

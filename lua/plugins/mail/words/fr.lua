@@ -31,6 +31,8 @@ return {
     order = "Commande {order}",
     event = "Événement {event}",
     seats = "Places : {seats}",
+    seat_in_row = "Rang {row}, place {number}",
+    seat_at_table = "{table}, place {number}",
     qr_code = "Code QR pour {seat}",
     type_child = "Enfant",
     type_student = "Étudiant",

@@ -1,0 +1,110 @@
+--- Formats amounts, times and seats in each language of the shop. Every function returns a label.
+local money = require "usher.money"
+local tickets = require "usher.tickets"
+local time = require "usher.time"
+
+local M = {}
+
+local NO_BREAK = "\u{a0}"
+local SYMBOLS = { EUR = "€", GBP = "£" } -- Symbols such as $ are ambiguous, so other currencies show their code.
+
+local LANGUAGES = {
+    en = { point = ".", group = ",", symbol_first = true, date = "%d %s %d", weekdays = "Mon Tue Wed Thu Fri Sat Sun",
+        months = "January February March April May June July August September October November December",
+        row = "Row", seat = "seat", seats = "seats" },
+    de = { point = ",", group = ".", date = "%d. %s %d", weekdays = "Mo. Di. Mi. Do. Fr. Sa. So.",
+        months = "Januar Februar März April Mai Juni Juli August September Oktober November Dezember",
+        row = "Reihe", seat = "Platz", seats = "Plätze" },
+    es = { point = ",", group = ".", date = "%d de %s de %d", weekdays = "lun mar mié jue vie sáb dom",
+        months = "enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre",
+        row = "Fila", seat = "asiento", seats = "asientos" },
+    fr = { point = ",", group = "\u{202f}", date = "%d %s %d", weekdays = "lun. mar. mer. jeu. ven. sam. dim.",
+        months = "janvier février mars avril mai juin juillet août septembre octobre novembre décembre",
+        row = "Rang", seat = "place", seats = "places" },
+}
+
+--- Builds a label by calling `format` with the conventions and the code of each language.
+local function in_each_language(format)
+    local label = {}
+    for code, language in pairs(LANGUAGES) do label[code] = format(language, code) end
+    return label
+end
+
+--- Returns the word at `position` of a list that is separated by spaces.
+local function word_at(list, position) return list:match(("[^ ]+ "):rep(position - 1) .. "([^ ]+)") end
+
+--- Formats an amount, such as "€1,234.50" or "1.234,50 €".
+---@param amount integer In minor units.
+---@param currency? string
+---@return Label
+function M.amount(amount, currency)
+    local sign, whole, fraction = money.decimal(amount, currency):match "^(%-?)(%d+)%.?(%d*)$"
+    local grouped = whole:reverse():gsub("%d%d%d", "%0 "):reverse():gsub("^ ", "")
+    return in_each_language(function(language)
+        local number = grouped:gsub(" ", language.group) .. (fraction ~= "" and language.point .. fraction or "")
+        local unit = SYMBOLS[currency] or currency or ""
+        if unit == "" then return sign .. number end
+        if not language.symbol_first then return sign .. number .. NO_BREAK .. unit end
+        return sign .. unit .. (SYMBOLS[currency] and "" or NO_BREAK) .. number
+    end)
+end
+
+--- Formats a time as the clocks at the event show it, such as "19 January 2026, 19:30".
+---@param ms integer
+---@param event Event
+---@param with_weekday? boolean
+---@return Label
+function M.time(ms, event, with_weekday)
+    local date = event.time_zone and time.date(ms, event.time_zone) or time.date(ms + (event.utc_offset_ms or 0))
+    return in_each_language(function(language)
+        return ("%s%s, %s%s"):format(with_weekday and word_at(language.weekdays, date.weekday) .. " " or "",
+            language.date:format(date.day, word_at(language.months, date.month), date.year), date.time:sub(1, 5),
+            event.utc_offset_ms and "" or " UTC")
+    end)
+end
+
+--- Groups consecutive seats of one row or table. Each group is a seat's name with `numbers`, or an area's text.
+local function group_places(places)
+    local groups = {}
+    for _, place in ipairs(places) do
+        local last, name = groups[#groups], place.seat and tickets.describe(place.seat)
+        if not name then
+            groups[#groups + 1] = { text = ("%d × %s%s"):format(place.count, place.area.label,
+                place.type and " " .. place.type or "") }
+        elseif last and last.row == name.row and last.section == name.section and last.table == name.table then
+            table.insert(last.numbers, name.number)
+        else
+            groups[#groups + 1], name.numbers = name, { name.number }
+        end
+    end
+    return groups
+end
+
+--- Formats places, such as "Stalls, Row A, seats 1, 2; 2 × FLOOR".
+---@param places SeatLike[] Each has a `seat`, or an `area` and a `count`.
+---@return Label
+function M.places(places)
+    local groups = group_places(places)
+    return in_each_language(function(language)
+        local texts = {}
+        for i, group in ipairs(groups) do
+            texts[i] = group.text or ("%s%s, %s %s"):format(group.section and group.section .. ", " or "",
+                group.table or language.row .. " " .. group.row, group.numbers[2] and language.seats or language.seat,
+                table.concat(group.numbers, ", "))
+        end
+        return table.concat(texts, "; ")
+    end)
+end
+
+--- Joins labels with a separator.
+---@param labels Label[]
+---@return Label
+function M.join(labels)
+    return in_each_language(function(_, code)
+        local texts = {}
+        for i, label in ipairs(labels) do texts[i] = label[code] end
+        return table.concat(texts, " · ")
+    end)
+end
+
+return M
