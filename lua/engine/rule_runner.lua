@@ -7,6 +7,7 @@ local alternatives = require "engine.alternatives"
 local answers = require "engine.answers"
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
+local overrides = require "engine.overrides"
 local plugins = require "engine.plugin_runner"
 local policy = require "engine.policy"
 
@@ -333,7 +334,7 @@ local function judge_at(tx, ask, event, trace)
             if not denial and rule.check then
                 denial = check_result(rule, M.protected_call(rule.check, tx, ask))
             end
-            if denial then denial = with_defaults(tx, rule, denial) end
+            if denial then denial = not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then
                 add_trace(trace, rule, event, denial or nil)
             elseif denial then
