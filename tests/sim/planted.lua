@@ -56,6 +56,13 @@ return {
         to = "share.paid += entry.account.paid - (entry.kind == LEDGER_PAYMENT ? 0 : before.account.paid);",
     },
     {
+        name = "refund-misfiled", breaks = "no payment is over-refunded",
+        file = "src/store/ledger/ledger_entry.c",
+        from = "    to = put_number(to, entry->payment != 0 ? entry->serial - entry->payment : 0);",
+        to = "    uint32_t payment = entry->kind == LEDGER_REFUND ? entry->previous : entry->payment;\n"
+            .. "    to = put_number(to, payment != 0 ? entry->serial - payment : 0);",
+    },
+    {
         name = "voucher-reused", breaks = "no code is overused",
         file = "lua/engine/code_uses.lua",
         from = "    problem = count_problem(tx, use, code, more, tickets)",
