@@ -316,7 +316,8 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/buyer
     spec/page/languages spec/page/programme spec/page/seat_choice
     spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
-    spec/page/paying spec/page/plugin_page spec/page/plugin_parts spec/page/proxy
+    spec/page/paying spec/page/plugin_page spec/page/plugin_parts
+    spec/page/price_form spec/page/proxy
     spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)

@@ -31,6 +31,7 @@ nav:
       - Write policies:
           - guides/write-policy.md
           - guides/inspect-policy.md
+          - guides/price-lists.md
           - guides/prices.md
           - guides/payments.md
           - guides/online-payments.md

@@ -73,9 +73,10 @@ return {
         since = "0.3.0", response = "StoredCode",
         summary = "Create or change a voucher, pass, gift card or access code",
         example = "set-code SPRING voucher --amount 1000",
-        description = [[Stores a code that customers can give with `--code`. The policy must have the key `codes`. If
-            the code exists, its definition is replaced. Orders that already use it keep their discount, and their uses
-            still count. To add money to a gift card, set it again with a higher amount.]],
+        description = [[Stores a code that customers can give with `--code`. It applies to productions, and to other
+            events if the policy has the key `codes`. If the code exists, its definition is replaced. Orders that
+            already use it keep their discount, and their uses still count. To add money to a gift card, set it again
+            with a higher amount.]],
         args = {
             CODE,
             { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" },
@@ -98,7 +99,7 @@ return {
         errors = {
             BADARG = "The code or an option is invalid, or an option does not apply to this kind of code.",
             NOTFOUND = "An event does not exist.",
-            CONFLICT = "The policy has no key `codes` or declares this code, or a code in use would change its kind.",
+            CONFLICT = "No event accepts codes, the policy declares this code, or a code in use would change its kind.",
         },
         run = set_code,
         again = function(tx, req) return code_data().describe(tx, code_data().normalize(req.code)) end,

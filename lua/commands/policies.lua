@@ -65,7 +65,9 @@ local function put(tx, req, files, extra)
         return version_response(tx, before, { already = true })
     end
     extra = extra or {}
-    local version = tx:policy_put(files, req.author, extra.restored)
+    local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
+        extra.warnings = require("engine.price_warnings").of_policy(tx, candidate)
+    end)
     audit.record(tx, "policy", extra.restored and "restored" or "deployed", tx:policy_record(version).name or "",
         { version = { from = before, to = version }, restored = extra.restored })
     extra.before = before

@@ -13,7 +13,9 @@ local ID_BYTES_MAX, RECORD_BYTES_MAX = 128, 32768
 local function productions_using(tx, id) return require("engine.productions").using_price_list(tx, id) end
 
 local function need_list(tx, id)
-    return lists().get(tx, id) or deny { code = "NOTFOUND", message = ("there is no price list '%s'"):format(id) }
+    local list = lists().get(tx, id)
+    if not list then deny { code = "NOTFOUND", message = ("there is no price list '%s'"):format(id) } end
+    return list
 end
 
 --- Returns the terms of a list's promotion codes by name. It omits a code that was removed or replaced on its own.

@@ -38,8 +38,6 @@ local function cancel_order(tx, order, event)
     end
     tx:finish(order, "cancelled", #here < #order.seats and here or nil,
         { refund_fees = true, owed = true, force = true })
-    local end_code_uses = tx:settings().end_code_uses -- The policy's hook does this too, unless it has failed.
-    if end_code_uses and order.status == "cancelled" then end_code_uses(tx, order) end
 end
 
 --- Closes the event and marks it as cancelled, unless that has been done.

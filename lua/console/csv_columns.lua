@@ -24,7 +24,7 @@ local ADMISSION_NAMES = "order event customer seats admitted places"
 local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")
 local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES .. " codes_applied codes_ignored")
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
-local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
+local POLICY_VERSION = layout("version already author before index restored sha256 time warnings", "index")
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
     .. " sha256 index", "index")
 local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
@@ -60,7 +60,7 @@ local LAYOUTS = {
     policies = { layout "version name active author bytes files restored sha256 time index" },
     plugins = { layout "name version enabled revision author time summary sha256" },
     plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },
-    policy = { POLICY_VERSION, layout "right already" },
+    policy = { POLICY_VERSION, layout "right already warnings" },
     status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
         .. " snapshot term uptime_ms version waiting draining orders_to_migrate") },
     ["transfer-leader"] = { layout("leader from message transferred", "transferred") },

@@ -17,6 +17,7 @@ local PAGES = {
     { "guides/jobs", 5, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },
+    { "guides/price-lists", 4 },
     { "guides/scripts", 2, manual.CINEMA },
     { "guides/test-policy", 7 },
     { "guides/waiting-list", 12 },

@@ -192,7 +192,7 @@ function verbs.check(req)
     if not req.words[1] or #req.words > 1 then return fail("policy check takes one bundle") end
     local answer, message, code, hint = usher.deploy_policy { req.words[1], dry_run = true }
     if not answer then return nil, message, code, hint end
-    return { right = true, already = answer.already or nil }
+    return { right = true, already = answer.already or nil, warnings = answer.warnings }
 end
 
 --- Implements `policy diff`, which compares two versions, or the current policy with a version or a bundle.

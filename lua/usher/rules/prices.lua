@@ -1,6 +1,7 @@
 --- The price function `price_zones`, which looks prices up by category and ticket type.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
+local price_warnings = require "engine.price_warnings"
 local deny = policy.deny
 
 local M = {}
@@ -55,7 +56,7 @@ function M.price_zones(zones)
         end
         return price
     end
-    policy.ticket_types[price_of] = types_in(zones)
+    policy.ticket_types[price_of], price_warnings.zones[price_of] = types_in(zones), zones
     return price_of
 end
 

@@ -480,8 +480,9 @@ function Tx:guest_forms() end
 ---@param files table<string, string> The text of each file by name.
 ---@param author? string The name to record as the author.
 ---@param restored? integer For a rollback, the version that the files come from.
+---@param inspect? fun(policy: table) Receives the loaded policy before it is stored.
 ---@return integer version The new version.
-function Tx:policy_put(files, author, restored) end
+function Tx:policy_put(files, author, restored, inspect) end
 
 --- Builds the response of the `seats` command.
 ---@param event Event The event.

@@ -114,8 +114,8 @@ static void put_offers(lua_State *L, struct policy_response *out, struct span hi
     lua_settop(L, top);
 }
 
-/* Adds the members `rule`, `policy` and `alternative` of the rejection table at index 1 to the
- * response's fields. It also adds the label `seat`, unless that is empty. */
+/* Adds the members `rule`, `field`, `policy` and `alternative` of the rejection table at index 1 to
+ * the response's fields. It also adds the label `seat`, unless that is empty. */
 static void put_fields(lua_State *L, struct policy_response *out, struct span seat)
 {
     struct buf *fields = &out->fields;
@@ -126,6 +126,10 @@ static void put_fields(lua_State *L, struct policy_response *out, struct span se
     }
     if (seat.len > 0) {
         json_field_string(fields, "seat", seat);
+    }
+    struct span field = push_text(L, "field");
+    if (field.len > 0) {
+        json_field_string(fields, "field", field);
     }
     lua_pushliteral(L, "policy");
     if (lua_rawget(L, 1) == LUA_TNUMBER) {
@@ -198,7 +202,7 @@ int response_put_error(lua_State *L)
     }
     add_rule_hint(L, &out->error);
     out->code = code;
-    luaL_checkstack(L, 12, NULL);
+    luaL_checkstack(L, 13, NULL);
     put_offers(L, out, hint);
     put_fields(L, out, seat);
     return 0;

@@ -11,6 +11,9 @@ local POLICY_NAME = { "name?", "string", "The name that the policy gives itself.
 local RESTORED = { "restored?", "integer", "The version that a rollback restored." }
 local ACTIVE = { "active", "boolean", "Whether this is the active version." }
 
+local WARNINGS = { "warnings?", "string[]",
+    "Prices in `rules.price_zones` that match no category of the events, and categories that have no price." }
+
 object("PolicyVersion", "The result of a deployment or a rollback.", {
     { "version?", "integer", "The version that has these files. A repeated request omits it, with its hash, author "
         .. "and time, if that version is no longer stored." },
@@ -20,6 +23,7 @@ object("PolicyVersion", "The result of a deployment or a rollback.", {
     { "before?", "integer", "The version that was active before." },
     RESTORED,
     { "already?", "boolean", "True if these files were already active." },
+    WARNINGS,
     INDEX,
 })
 
@@ -42,6 +46,7 @@ object("PolicyFiles", "A policy version with its files.", {
 object("PolicyCheck", "The result of `policy check`.", {
     { "right", "true", "The policy loads." },
     { "already?", "boolean", "True if these files are already active." },
+    WARNINGS,
 })
 
 object("ReplayDownload", "The result of `policy download`. The part `window` has all fields except the last.", {

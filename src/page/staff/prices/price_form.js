@@ -82,12 +82,13 @@ class PriceForm {
     #categories;
     #ownId;
 
-    /** @param {Summary[]} lists @param {PriceList} list @param {string[]} categories */
-    constructor(lists, list, categories) {
+    /** @param {Summary[]} lists @param {PriceList} list @param {string[]} categories
+     * @param {string} [ownId] The ID of the stored list that the production already uses. */
+    constructor(lists, list, categories, ownId) {
         this.#lists = lists;
         this.#list = list;
         this.#categories = categories;
-        this.#ownId = list.price_list;
+        this.#ownId = ownId;
         this.element.append(this.#head, this.#body, this.#preview.element, this.#errors);
         this.#render();
     }
@@ -274,9 +275,10 @@ class PriceForm {
 }
 
 /** Creates the form for the stored list `id`, or for a new list if there is none.
- * @param {{ id?: string, chart?: string, categories?: string[], currency?: string }} options `categories` are those of the
- * production's chart. `currency` is the default if the venue has no price list yet. */
-export async function createPriceForm({ id, categories = [], currency }) {
+ * @param {{ id?: string, chart?: string, categories?: string[], currency?: string, borrowed?: boolean }} options `categories`
+ * are those of the production's chart. `currency` is the default if the venue has no price list yet. `borrowed` means that the
+ * production does not use the list `id` yet. */
+export async function createPriceForm({ id, categories = [], currency, borrowed = false }) {
     /** @type {Summary[]} */
     const lists = await fetchAll("price-lists");
     const stored = id && await runCommand("price-list", { id }).catch((problem) => {
@@ -284,5 +286,5 @@ export async function createPriceForm({ id, categories = [], currency }) {
     });
     const list = stored || await newList(lists, currency);
     if (id && currency && !stored) list.definition.currency = currency; // An existing production keeps its currency.
-    return new PriceForm(lists, list, categories);
+    return new PriceForm(lists, list, categories, borrowed ? undefined : id);
 }

@@ -140,8 +140,8 @@ static void push_event_without_rules(lua_State *L, const struct loaded_policy *c
     lua_pushnil(L);
 }
 
-/* Loads a bundle without activating it, and raises any error found. Pushes the ID of an event whose
- * ruleset the bundle lacks (or nil), and then the policy's name. [-0, +2] */
+/* Loads a bundle without activating it, and raises any error found. Pushes the policy's table, the
+ * ID of an event whose ruleset the bundle lacks (or nil), and the policy's name. [-0, +3] */
 static void validate_bundle(lua_State *L, struct span bundle)
 {
     struct policy *p = vm_of(L);
@@ -152,6 +152,7 @@ static void validate_bundle(lua_State *L, struct span bundle)
     size_t before = p->sb.memory_bytes;
     load_bundle(L, bundle, candidate);
     check_commands(L, candidate);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, candidate->sets[0].ref);
     push_event_without_rules(L, candidate);
     lua_pushstring(L, candidate->name);
     (void)lua_gc(L, LUA_GCCOLLECT);
@@ -265,11 +266,11 @@ struct span bundle_push(lua_State *L, int files)
     return vm_to_span(L, -1);
 }
 
-/* Calls validate_bundle() on argument 1 as a Lua C function, and returns its two results. */
+/* Calls validate_bundle() on argument 1 as a Lua C function, and returns its three results. */
 static int validate_bundle_entry(lua_State *L)
 {
     validate_bundle(L, vm_to_span(L, 1));
-    return 2;
+    return 3;
 }
 
 /* Rejects a policy deployment because the new policy does not define the ruleset that `event`
@@ -301,13 +302,14 @@ static void write_history(lua_State *L, const struct history_entry *h)
     do_effect(L, &f);
 }
 
-/* tx:policy_put({["policy.lua"]=text, ...}[, author[, restored]]) deploys a policy and returns its
- * version. The requesting user is recorded as the author; the `author` argument applies only if the
- * user is anonymous. */
+/* tx:policy_put({["policy.lua"]=text, ...}[, author[, restored[, inspect]]]) deploys a policy and
+ * returns its version. The requesting user is recorded as the author; the `author` argument applies
+ * only if the user is anonymous. The function `inspect` receives the loaded policy beforehand. */
 static int tx_policy_put(lua_State *L)
 {
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
+    lua_settop(L, 5);
     struct policy *p = vm_of(L);
     struct effect f = { .kind = EFFECT_POLICY_PUT, .version = 1 };
     struct policy_record newest;
@@ -319,7 +321,7 @@ static int tx_policy_put(lua_State *L)
     }
     lua_pushcfunction(L, validate_bundle_entry);
     lua_pushvalue(L, -2);
-    int status = lua_pcall(L, 1, 2, 0);
+    int status = lua_pcall(L, 1, 3, 0);
     if (status == LUA_ERRMEM) {
         vm_rejectf(L, ERR_BADARG, "%s: the policy ran out of memory while loading",
                    vm_out_of_memory_location(L));
@@ -329,6 +331,11 @@ static int tx_policy_put(lua_State *L)
         vm_rejectf(L, ERR_BADARG, "%.*s", (int)len, why);
     } else if (!lua_isnil(L, -2)) {
         reject_missing_ruleset(L, vm_to_span(L, -2));
+    }
+    if (lua_isfunction(L, 5)) {
+        lua_pushvalue(L, 5);
+        lua_pushvalue(L, -4);
+        lua_call(L, 1, 0);
     }
     /* The string stays on the stack, so the span remains valid. */
     h.name = lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of("");

@@ -1,0 +1,67 @@
+--- Compares the price lists that a policy writes with `rules.price_zones` with the categories of the existing events.
+local M = {}
+
+--- Maps each price function that `rules.price_zones` has created to its price list.
+---@type table<function, table>
+M.zones = setmetatable({}, { __mode = "k" })
+
+local EVENTS_MAX = 20000 -- Comparing more events would use much of a deployment's budget.
+local NAMES_SHOWN = 8
+
+--- Returns the first few keys of a set, in alphabetical order and separated by commas.
+local function names_text(set)
+    local names = {}
+    for name in pairs(set) do names[#names + 1] = tostring(name) end
+    table.sort(names)
+    return table.concat(names, ", ", 1, math.min(#names, NAMES_SHOWN)) .. (#names > NAMES_SHOWN and ", ..." or "")
+end
+
+--- Groups the events by the price list that `candidate` gives them. Returns a list of groups, each with the list's
+--- `zones` and the set of `categories`, and whether all events were read.
+local function group_events(tx, candidate)
+    local groups, by_zones, count, page = {}, {}, 0, tx:events()
+    while page[1] and count < EVENTS_MAX do
+        for _, event in ipairs(page) do
+            local zones = M.zones[(candidate.rulesets[event.ruleset] or candidate).price or false]
+            local group = zones and by_zones[zones]
+            if zones and not group then
+                group = { zones = zones, categories = {}, charts = {} }
+                groups[#groups + 1], by_zones[zones] = group, group
+            end
+            if group and not group.charts[event.chart] then
+                group.charts[event.chart] = true
+                for _, category in ipairs(event:categories()) do group.categories[category] = true end
+            end
+        end
+        count, page = count + #page, tx:events(page[#page])
+    end
+    return groups, page[1] == nil
+end
+
+--- Returns warnings about prices that match no category, and about categories that have no price.
+---@param tx Tx
+---@param candidate table The policy, as engine/policy.lua has normalized it.
+---@return string[]|nil warnings Nil if there are none.
+function M.of_policy(tx, candidate)
+    local warnings = json.list {}
+    local groups, complete = group_events(tx, candidate)
+    for _, group in ipairs(groups) do
+        local unknown, unpriced = {}, {}
+        for name in pairs(group.zones) do
+            unknown[name] = complete and name ~= "default" and not group.categories[name] or nil
+        end
+        for name in pairs(group.categories) do
+            unpriced[name] = not (group.zones[name] or group.zones.default) or nil
+        end
+        if next(unknown) then
+            warnings[#warnings + 1] = ("these prices match no category of the events that use them: %s (they have %s)")
+                :format(names_text(unknown), names_text(group.categories))
+        end
+        if next(unpriced) then
+            warnings[#warnings + 1] = "these categories have no price and cannot be sold: " .. names_text(unpriced)
+        end
+    end
+    return warnings[1] and warnings or nil
+end
+
+return M

@@ -1,0 +1,93 @@
+/* The scene for the price form, which is part of the form of a production. */
+"use strict";
+const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
+
+const MARKUP = "<img src=x>";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+/** Presses Tab until the control has the focus. @param {Page} page @param {import("playwright-core").Locator} control */
+async function tabTo(page, control) {
+    for (let presses = 0; !await control.evaluate((one) => one === document.activeElement); presses++) {
+        assert.ok(presses < 150, `Tab does not reach ${control}`);
+        await page.keyboard.press("Tab");
+    }
+}
+
+/** Presses a button with the keyboard, and then types one text into each of the fields that follow.
+ * @param {Page} page @param {string} name @param {...string} texts */
+async function press(page, name, ...texts) {
+    await tabTo(page, page.getByRole("button", { name, exact: true }));
+    await page.keyboard.press("Enter");
+    await type(page, ...texts);
+}
+
+/** Types texts into consecutive fields, starting with the focused one. @param {Page} page @param {...string} texts */
+async function type(page, ...texts) {
+    for (const text of texts) {
+        if (text) await page.keyboard.press("ControlOrMeta+A");
+        await page.keyboard.type(text);
+        await page.keyboard.press("Tab");
+    }
+}
+
+/** Waits until the preview shows this total. @param {Page} page @param {string} amount */
+const previews = (page, amount) => page.locator(".price-preview .total", { hasText: amount }).waitFor();
+
+/** Fills in the prices of a new production, with one invalid amount. @param {Page} page */
+async function enterPrices(page) {
+    await tabTo(page, page.getByLabel("Title", { exact: true }));
+    await type(page, "Hamlet");
+    await tabTo(page, page.getByLabel("Full price, Stalls", { exact: true }));
+    await type(page, "35", "22,50");
+    await press(page, "Add ticket type", MARKUP, "15");
+    await press(page, "Add fee", "", "1.5.0");
+    await press(page, "Add tax", "", "7");
+    await press(page, "Add promotion code", "spring", "10", "", "100");
+}
+
+/** @param {any} tools */
+exports.edits = async ({ buyer, open, command }) => {
+    const page = await buyer();
+    await open(page, "/staff/productions/_new");
+    await enterPrices(page);
+    await press(page, "Save as draft");
+    await page.locator("[aria-invalid]:focus").waitFor();
+    assert.equal(await page.locator("[aria-invalid]").inputValue(), "1.5.0");
+    assert.deepEqual(await command("price-lists"), []);
+    await inspect(page, "prices-fault");
+
+    await type(page, "1,50");
+    await previews(page, "€48.00");
+    await page.getByText("€36.50 all-in").waitFor();
+    await tabTo(page, page.getByLabel("With code"));
+    await page.keyboard.press("ArrowDown");
+    await previews(page, "€43.50");
+    assert.equal(await page.locator(".price-form img").count(), 0);
+    await inspect(page, "prices");
+    await press(page, "Save as draft");
+    await page.waitForURL(/hamlet$/);
+    const { definition } = await command("price-list", { id: "hamlet" });
+    assert.deepEqual(definition.prices, { stalls: "35.00", circle: "22.50" });
+    assert.deepEqual(definition.types.map((/** @type {any} */ one) => [one.name, one.staff_only, one.prices]),
+        [["Comp", true, { default: "0.00" }], [MARKUP, undefined, { stalls: "15.00" }]]);
+    assert.deepEqual(definition.codes, [{ code: "SPRING", percent: 10, per: "order", uses: 100 }]);
+
+    for (const [title, list] of [["Lear", "hamlet"], ["Macbeth", "macbeth"]]) {
+        await open(page, "/staff/productions/_new");
+        await page.getByLabel("Title", { exact: true }).fill(title);
+        assert.equal(await page.getByLabel("Fee name").inputValue(), "Booking fee");
+        await page.getByRole("combobox", { name: "Price list" }).selectOption("hamlet");
+        await page.getByText("Changes to this list apply to: Hamlet").waitFor();
+        if (list !== "hamlet") {
+            await page.getByRole("button", { name: "Use a copy instead" }).click();
+            await page.getByLabel("Full price, Stalls", { exact: true }).fill("40");
+        }
+        await page.getByRole("button", { name: "Save as draft" }).click();
+        await page.waitForURL(new RegExp(`${title.toLowerCase()}$`));
+        assert.equal((await command("production", { id: title.toLowerCase() })).price_list, list);
+    }
+    assert.deepEqual((await command("price-list", { id: "hamlet" })).definition, definition);
+    assert.equal((await command("price-list", { id: "macbeth" })).definition.prices.stalls, "40.00");
+};
