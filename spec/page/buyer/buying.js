@@ -39,10 +39,10 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     const page = await buyer(), clicks = await countClicks(page);
     await open(page, "/");
     await page.getByRole("link", { name: "The Seagull" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 8, Stalls, 49 euros, available" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, available" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, selected" }).waitFor();
-    await page.getByLabel("Ticket type for Row E, seat 9").selectOption({ label: "Student €24.50" });
+    await page.getByRole("gridcell", { name: "Row E, seat 8, Stalls, 50.50 euros, available" }).click();
+    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 50.50 euros, available" }).click();
+    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 50.50 euros, selected" }).waitFor();
+    await page.getByLabel("Ticket type for Stalls, Row E, seat 9").selectOption({ label: "Student €26.00" });
     await page.getByRole("definition").filter({ hasText: "€76.50" }).waitFor(); // The total includes two booking fees.
     await page.reload();
     await page.getByRole("timer").getByText(/^9:\d\d$/).waitFor();
@@ -51,7 +51,7 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     await page.getByRole("button", { name: "Book now and pay €76.50 at the door" }).click();
     assert.equal(await page.getByRole("textbox", { name: "Name" }).getAttribute("aria-invalid"), "true");
     await checkOut(page, "Ann Lovell");
-    const code = page.getByRole("img", { name: "QR code for E9" });
+    const code = page.getByRole("img", { name: "QR code for Stalls, Row E, seat 9" });
     assert.ok(await code.evaluate((/** @type {HTMLImageElement} */ image) => image.decode().then(() => image.naturalWidth > 0)));
     console.log(`mouse: ${clicks()} clicks from the list of events to the ticket`);
 
@@ -64,7 +64,7 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     assert.equal(new Set(codes).size, 2, "each seat has its own code");
     if (process.env.SCREENSHOT) await page.screenshot({ path: process.env.SCREENSHOT, fullPage: true });
     await open(phone, `/t/${codes[1]}`); // The link in a QR code shows only that ticket.
-    await phone.getByRole("img", { name: "QR code for E9" }).waitFor();
+    await phone.getByRole("img", { name: "QR code for Stalls, Row E, seat 9" }).waitFor();
     await phone.goto("/"); // Changing only the URL's fragment would not reload the page.
     await open(phone, new URL(link).pathname + new URL(link).hash);
     await phone.getByText("Ann Lovell").waitFor();
@@ -89,8 +89,8 @@ exports.rivals = async ({ buyer, open }) => {
         page.getByRole("group", { name: "Selection unavailable" });
     const loser = await Promise.any([ann, bob].map((page) => rejection(page).waitFor().then(() => page)));
     await rejection(loser).getByText("Row A, seat 5 is no longer available.").waitFor();
-    await rejection(loser).getByRole("button", { name: /^Select Row A, seat/ }).click();
-    await loser.getByRole("region", { name: "Your seats" }).getByText(/^Row A, seat [46]$/).waitFor();
+    await rejection(loser).getByRole("button", { name: /^Select Stalls, Row A, seat/ }).click();
+    await loser.getByRole("region", { name: "Your seats" }).getByText(/^Stalls, Row A, seat [46]$/).waitFor();
     const winner = loser === ann ? bob : ann;
     await winner.getByRole("region", { name: "Your seats" }).getByText("Row A, seat 5").waitFor();
     await loser.getByRole("gridcell", { name: "Row A, seat 5, Stalls, unavailable" }).waitFor();

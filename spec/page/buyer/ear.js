@@ -86,7 +86,7 @@ exports.party = async ({ buyer, open, command }) => {
     await reader.tabTo("spinbutton", /^Wheelchair spaces/);
     await reader.write("1");
     await reader.press("Enter");
-    await reader.waitForAnnouncement(/^Reserved for you: Row K, seat 1; .*€278\.50\.$/m);
+    await reader.waitForAnnouncement(/^Reserved for you: Stalls, Row K, seat 1; .*€278\.50\.$/m);
     await reader.tabTo("button", /^Continue$/);
     await reader.press("Enter");
     await page.waitForURL("**/orders/*");
@@ -106,15 +106,15 @@ exports.map = async ({ buyer, open }) => {
     await open(page, "/events/1");
     const reader = await createReader(page);
     const first = await reader.tabTo("gridcell", / available$/);
-    assert.match(first.name, /^Row A, seat 1, Stalls, 68 euros, available$/);
+    assert.match(first.name, /^Row A, seat 1, Stalls, 69\.50 euros, available$/);
     await reader.press("ArrowDown");
     await reader.press("ArrowRight");
     const seat = await reader.focused();
-    assert.match(seat.name, /^Row B, seat \d, Stalls, 68 euros, available$/);
+    assert.match(seat.name, /^Row B, seat \d, Stalls, 69\.50 euros, available$/);
     await reader.press("Enter");
     await reader.press("ArrowRight");
     await reader.press("Enter");
-    await reader.waitForAnnouncement(/Reserved for you: Row B, seat \d; Row B, seat \d\. €139\.00\./);
+    await reader.waitForAnnouncement(/Reserved for you: Stalls, Row B, seat \d; Stalls, Row B, seat \d\. €139\.00\./);
     const mine = await reader.focused();
     assert.deepEqual([mine.role, mine.states.selected], ["gridcell", true]);
     await reader.tabTo("button", /^Continue$/);

@@ -11,7 +11,7 @@ exports.hurry = async ({ buyer, open }) => {
     await page.getByRole("gridcell", { name: /^Row F, seat 10,/ }).click();
     await page.getByRole("button", { name: "Continue" }).click();
     release();
-    await page.getByRole("region", { name: "Your seats" }).getByText("F10").waitFor();
+    await page.getByRole("region", { name: "Your seats" }).getByText("Stalls, Row F, seat 10").waitFor();
 };
 
 /** The order changes during checkout. The buyer must see the new price before the booking succeeds. */
@@ -45,5 +45,5 @@ exports.elsewhere = async ({ buyer, open, urls }) => {
     await page.getByRole("gridcell", { name: /^Row J, seat 11,/ }).click();
     await page.getByRole("status").getByRole("link").click();
     await checkOut(page, "Gil");
-    await page.getByRole("definition").getByText("J10", { exact: true }).waitFor();
+    await page.getByRole("definition").getByText("Stalls, Row J, seat 10", { exact: true }).waitFor();
 };

@@ -155,7 +155,7 @@ exports.basket = async (/** @type {any} */ tools) => {
     assert.deepEqual([attempt.status, attempt.parts.map((/** @type {any} */ part) => part.order), others],
         ["paid", [hamlet, dinner], []]);
     await page.getByRole("link", { name: "Dinner concert" }).click();
-    await page.getByRole("img", { name: "QR code for B1" }).waitFor();
+    await page.getByRole("img", { name: "QR code for Row B, seat 1" }).waitFor();
 };
 
 exports.free = async (/** @type {any} */ tools) => {

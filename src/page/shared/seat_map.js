@@ -310,6 +310,12 @@ class SeatMap {
         this.#scheduleRender();
     }
 
+    /** Redraws all seats. Call it when `canSelect` or `describe` would now return something else. */
+    redraw() {
+        for (const row of this.#geometry.rows) this.#states.dirtyRows.add(row.index);
+        this.#scheduleRender();
+    }
+
     /** Brings seats into view without moving the keyboard focus. @param {string[]} labels */
     show(labels) { this.#view.show(labels.flatMap((label) => this.seats.get(label) ?? []), NUMBER_PX + 3); }
 

@@ -4,8 +4,9 @@ import { translate } from "./text.js";
 /** An element of the response of `seat-names`.
  * @typedef {{ section?: string, row: string, number: string, table?: string }} Parts */
 
-/** Returns a name such as "Stalls, Row C, seat 4" or "Table 2, seat 3". @param {Parts} parts */
-export function seatName({ section, row, number, table }) {
-    const name = translate(table ? "seat-at-table" : "seat-in-row", { row, seat: number, table: table ?? "" });
+/** Returns a name such as "Stalls, Row C, seat 4" or "Table 2, seat 3".
+ * @param {Parts} parts @param {number} [count] How many seats `parts.number` lists. */
+export function seatName({ section, row, number, table }, count = 1) {
+    const name = translate(table ? "seat-at-table" : "seat-in-row", { row, seat: number, table: table ?? "", count });
     return section && section !== "main" && section !== table ? `${section}, ${name}` : name;
 }

@@ -20,7 +20,7 @@ const formats = new Map();
 
 /** Returns a cached date format for a locale and a time zone.
  * @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
-function dateFormat(locale, options, timeZone) {
+export function dateFormat(locale, options, timeZone) {
     const key = JSON.stringify([locale, options, timeZone]);
     let format = formats.get(key);
     if (!format) {

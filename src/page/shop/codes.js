@@ -42,6 +42,9 @@ export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } :
 /** Returns whether the node has not evaluated one of the codes yet. */
 export const hasPendingCode = () => [...codes.values()].includes("pending");
 
+/** Returns whether the buyer has a code that the node has not turned down. */
+export const hasUsableCode = () => [...codes.values()].some((state) => state !== "ignored");
+
 /** Forgets all codes, for example after a booking has used them. */
 export function clearCodes() {
     codes.clear();
@@ -61,7 +64,8 @@ export function recordCodes(response) {
  * it.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
-    if (problem.rule === "window") recordCodes({ codes_ignored: [...codes.keys()] }); // No code opens this sale.
+    const isSaleClosed = problem.rule === "window" || problem.rule === "sale_dates";
+    if (isSaleClosed) recordCodes({ codes_ignored: [...codes.keys()] }); // No code opens this sale.
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
     // The code would make every further request fail.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
@@ -69,8 +73,8 @@ export function recordRejection(problem) {
 }
 
 /** Creates the code field. `apply` is called after the buyer has entered a code, and sends it if there is an order.
- * @param {() => Promise<void>} apply */
-export function createCodeField(apply) {
+ * @param {() => Promise<void>} apply @param {boolean} [forPresale] Whether the field is expanded and asks for a presale code. */
+export function createCodeField(apply, forPresale = false) {
     const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",
         maxlength: 128 });
     const status = h("div", { role: "status", class: "small" });
@@ -93,8 +97,9 @@ export function createCodeField(apply) {
         fill(status, lines.map(([state, text]) => h("p", { class: `code-${state}` }, text)));
     };
     render();
+    const form = h("form", { onsubmit: submit },
+        h("label", { for: "code-input", class: !forPresale && "unseen" }, translate(forPresale ? "presale-code" : "code")),
+        h("div", { class: "copy" }, input, h("button", { class: forPresale && "primary" }, translate("apply-code"))));
     return h("div", { class: "code-field no-print" },
-        h("details", null, h("summary", null, translate("have-code")),
-            h("form", { onsubmit: submit }, h("label", { for: "code-input", class: "unseen" }, translate("code")),
-                h("div", { class: "copy" }, input, h("button", null, translate("apply-code"))))), status);
+        forPresale ? form : h("details", null, h("summary", null, translate("have-code")), form), status);
 }

@@ -16,6 +16,7 @@ import { language, locale, localized, translate } from "../shared/text.js";
  * @typedef {{ input: Input, read(): Answer|undefined, fault: string }} Control */
 
 const CONTACT_KEY = "usher-contact"; // The sessionStorage key for the partly filled form.
+const CHOICE_CHARACTERS_MAX = 28; // About this much text fits into a menu on a phone.
 let fieldCount = 0;
 
 /** Returns a hidden element for a field's error message, with a unique ID. */
@@ -128,6 +129,17 @@ function createControl(question, value, currency) {
     };
 }
 
+/** Returns a line that repeats a menu's choice if that is long, because a closed menu on a phone cuts it off.
+ * @param {HTMLSelectElement} menu */
+function longChoiceLine(menu) {
+    const line = h("span", { class: "small", "aria-hidden": "true", hidden: true });
+    menu.addEventListener("change", () => {
+        line.textContent = menu.selectedOptions[0]?.text ?? "";
+        line.hidden = line.textContent.length <= CHOICE_CHARACTERS_MAX;
+    });
+    return line;
+}
+
 /** Creates the labelled field for a question.
  * @param {Question} question @param {Answer|undefined} stored The earlier answer, if any. @param {string|null} currency */
 export function questionField(question, stored, currency) {
@@ -144,7 +156,8 @@ export function questionField(question, stored, currency) {
     return {
         name: question.name, input, read: () => control.read(),
         element: h("div", { class: checkbox ? "question checkbox" : "question" },
-            checkbox ? h("label", { class: "choice" }, input, text) : h("label", null, text, input), help, errorSlot),
+            checkbox ? h("label", { class: "choice" }, input, text) : h("label", null, text, input),
+            input instanceof HTMLSelectElement && longChoiceLine(input), help, errorSlot),
         /** Shows or clears the field's error. A missing answer is an error only if `final` is true. @param {boolean} final */
         validate(final) {
             const value = control.read(), missing = question.required && (value === null || value === false);

@@ -1,5 +1,5 @@
-/* The entry point of the shop, which serves /, /events/ID, /orders/ID and /t/CODE. Each of them is a full page load, so the
- * Back button, reloading and shared links work as usual. */
+/* The entry point of the shop, which serves /, /?production=ID, /events/ID, /orders/ID and /t/CODE. Each of them is a full page
+ * load, so the Back button, reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { translate, loadTranslations } from "../shared/text.js";
@@ -8,9 +8,10 @@ import { adoptLinkedCodes } from "./codes.js";
 import { showEvent } from "./event/event.js";
 import { loadFeatures } from "./features.js";
 import { frame } from "./frame.js";
-import { showList } from "./list.js";
 import { showOrder, showReturn } from "./order/order.js";
 import { showOneTicket } from "./order/ticket.js";
+import { showList } from "./programme/list.js";
+import { showProduction } from "./programme/productions.js";
 import { slot } from "./slots.js";
 import { setZone } from "./what.js";
 
@@ -21,11 +22,12 @@ import { setZone } from "./what.js";
 /** Renders the view for the current URL. @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
     const [, section, id] = nodePath().split("/").map(decodeURIComponent);
-    const { payment, provider } = Object.fromEntries(new URLSearchParams(location.search));
+    const { payment, provider, production } = Object.fromEntries(new URLSearchParams(location.search));
     if (section === "events" && id) await showEvent(main, settings, id);
     else if (section === "orders" && id) await showOrder(main, settings, id);
     else if (section === "t" && id) await showOneTicket(main, id);
     else if (payment && provider) await showReturn(main, settings, { payment, provider });
+    else if (production) await showProduction(main, settings, production);
     else {
         await showList(main, settings);
         main.lastElementChild?.append(...slot("list"));

@@ -1,4 +1,4 @@
-/* The price breakdown of an order, with the ticket lines and fees that the node calculated. */
+/* The total of an order, followed by the ticket lines and fees that the node calculated. */
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
 import { translate } from "../shared/text.js";
@@ -18,8 +18,8 @@ export function receipt(order) {
     const row = (line, sum, name) => h("div", { class: name }, h("dt", null, lineLabel(line)),
         h("dd", null, money(sum, order.currency)));
     return h("dl", { class: "receipt" },
-        !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, line.total)),
         h("div", { class: "total" }, h("dt", null, translate("total")), h("dd", null,
             free ? translate("free-of-charge") : money(order.price, order.currency))),
+        !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, line.total)),
         !free && order.lines.map((line) => line.included !== undefined && row(line, line.included, "included")));
 }

@@ -1,15 +1,20 @@
 /* Display names, times and prices for the shop, derived from the venue's events, seating charts and price lists. */
 import { serverTime } from "../shared/api.js";
 import { money, moneyInWords } from "../shared/money.js";
+import { publicPath } from "../shared/paths.js";
+import { seatName } from "../shared/seat_names.js";
 import { locale, translate } from "../shared/text.js";
-import { formatTime, startOf } from "../shared/time.js";
+import { dateFormat, formatTime, startOf } from "../shared/time.js";
 
 /** The response of the `event` command, plus the event's prices.
  * @typedef {{ event: string, status: string, attributes: Record<string, any>, currency: string|null,
  *   starts_at?: number, utc_offset_ms?: number,
  *   counts: Record<string, number>, area_counts?: { free: number }, categories?: string[],
  *   areas?: { area: string, category: string, capacity: number, free: number }[], prices?: Prices }} ShopEvent */
-/** @typedef {{ currency: string|null, prices: { category: string, type: string|null, price: number }[],
+/** `all_in` is the price with all mandatory fees and taxes, of which `per_order` is charged only once per order.
+ * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in?: number,
+ *   per_order?: number }} Price */
+/** @typedef {{ currency: string|null, prices: Price[],
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
 /** @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
 /** @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number, text?: string,
@@ -29,11 +34,28 @@ export function setZone(one) { zone = one ?? undefined; }
 /** @param {{ event: string, attributes?: Record<string, any> }} event */
 export const titleOf = (event) => String(event.attributes?.title ?? translate("event-name", { event: event.event }));
 
+/** Returns the path of an event's page. @param {{ event: string }} event */
+export const eventPath = (event) => publicPath(`/events/${encodeURIComponent(event.event)}`);
+
+/** Returns the path of a production's page. @param {string} id */
+export const productionPath = (id) => publicPath(`/?production=${encodeURIComponent(id)}`);
+
+/** @type {Intl.DateTimeFormatOptions} */
+const FULL_TIME = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric", minute: "2-digit" };
+
+/** Formats a time in the given zone, or else in the venue's. @param {number} ms @param {string} [ownZone] */
+export const formatMoment = (ms, ownZone, format = FULL_TIME) => formatTime(ms, locale(), format, ownZone ?? zone);
+
+/** Formats the days between two times, such as "5–28 March 2027".
+ * @param {number} from @param {number} to @param {string} [ownZone] */
+export function formatPeriod(from, to, ownZone) {
+    return dateFormat(locale(), { day: "numeric", month: "long", year: "numeric" }, ownZone ?? zone).formatRange(from, to);
+}
+
 /** Formats an event's start in its own time zone, or else in the venue's. The default format is "Friday, 8 January 2027 at
  * 19:30".
- * @param {ShopEvent} event @param {Intl.DateTimeFormatOptions} [format] */
-export function timeOf(event, format = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric",
-    minute: "2-digit" }) {
+ * @param {import("../shared/time.js").TimedEvent} event */
+export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
     if (!start) return String(time ?? (typeof written === "string" ? written : ""));
     return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
@@ -55,17 +77,26 @@ export function categoryName(category) {
     return category === "default" ? translate("category-default") : category.charAt(0).toLocaleUpperCase() + category.slice(1);
 }
 
+/** The venue's own names for its ticket types. @type {Map<string|null|undefined, string>} */
+const typeNames = new Map();
+
+/** Remembers the names that an event's price list gives to its ticket types. @param {ShopEvent} event */
+export function rememberTypeNames(event) {
+    for (const { type, type_name: name } of event.prices?.prices ?? []) if (name) typeNames.set(type, name);
+}
+
 /** Returns the display name of a ticket type. Null means full price. @param {string|null|undefined} type */
 export function typeName(type) {
     const known = translate(`type-${type ?? "usual"}`);
-    return known === `type-${type}` ? categoryName(String(type)) : known;
+    return known === `type-${type}` ? typeNames.get(type) ?? categoryName(String(type)) : known;
 }
 
-/** Returns the price of one ticket in minor units, or undefined if the venue has not set one.
+/** Returns the all-in price of one ticket in minor units, or undefined if the venue has not set one.
  * @param {Prices|undefined} prices @param {string} category @param {string|null} [type] */
 export function priceOf(prices, category, type = null) {
     const same = prices?.prices.filter((one) => one.category === category) ?? [];
-    return same.find((one) => one.type === type)?.price ?? (type === null ? same[0]?.price : undefined);
+    const entry = same.find((one) => one.type === type) ?? (type === null ? same[0] : undefined);
+    return entry?.all_in ?? entry?.price;
 }
 
 /** Returns the ticket types of a category. Full price (null) comes first.
@@ -74,12 +105,8 @@ export function typesOf(prices, category) {
     return prices?.prices.filter((one) => one.category === category).map((one) => one.type) ?? [];
 }
 
-/** Returns a seat's display name, such as "Row C, seat 4" or "Table 2, seat 3".
- * @param {import("../shared/map/house.js").Seat} seat */
-export function placeName(seat) {
-    return translate(seat.table ? "seat-at-table" : "seat-in-row",
-        { row: seat.row.name, seat: seat.number, table: seat.table ?? "" });
-}
+/** Returns a seat's display name, such as "Stalls, Row C, seat 4". @param {import("../shared/map/house.js").Seat} seat */
+export const placeName = (seat) => seatName({ ...seat, section: seat.row.section, row: seat.row.name });
 
 /** Returns a seat's full description, such as "Row C, seat 4, Stalls, 35 euros, available". If `spoken` is false, the price has a
  * currency symbol instead.
@@ -88,7 +115,7 @@ export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);
     const formatPrice = spoken ? moneyInWords : money;
     const free = seat.mine || seat.state === "free";
-    return [placeName(seat), seat.row.section !== "main" && seat.row.section,
+    return [seatName({ ...seat, row: seat.row.name }), seat.row.section !== "main" && seat.row.section,
         free && price !== undefined && formatPrice(price, prices?.currency),
         seat.accessible && translate("accessible"), seat.companion && translate("companion"),
             seat.restricted && translate("restricted"),

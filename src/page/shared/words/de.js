@@ -1,8 +1,8 @@
 export default {
     "map": "Saalplan",
     "row": "Reihe {row}",
-    "seat-in-row": "Reihe {row}, Platz {seat}",
-    "seat-at-table": "{table}, Platz {seat}",
+    "seat-in-row": { one: "Reihe {row}, Platz {seat}", other: "Reihe {row}, Plätze {seat}" },
+    "seat-at-table": { one: "{table}, Platz {seat}", other: "{table}, Plätze {seat}" },
     "stage": "Bühne",
     "zoom-in": "Vergrößern",
     "zoom-out": "Verkleinern",

@@ -2,8 +2,8 @@
 export default {
     "map": "Seat map",
     "row": "Row {row}",
-    "seat-in-row": "Row {row}, seat {seat}",
-    "seat-at-table": "{table}, seat {seat}",
+    "seat-in-row": { one: "Row {row}, seat {seat}", other: "Row {row}, seats {seat}" },
+    "seat-at-table": { one: "{table}, seat {seat}", other: "{table}, seats {seat}" },
     "stage": "Stage",
     "zoom-in": "Zoom in",
     "zoom-out": "Zoom out",

@@ -1,8 +1,8 @@
 export default {
     "map": "Plano de la sala",
     "row": "Fila {row}",
-    "seat-in-row": "Fila {row}, asiento {seat}",
-    "seat-at-table": "{table}, asiento {seat}",
+    "seat-in-row": { one: "Fila {row}, asiento {seat}", other: "Fila {row}, asientos {seat}" },
+    "seat-at-table": { one: "{table}, asiento {seat}", other: "{table}, asientos {seat}" },
     "stage": "Escenario",
     "zoom-in": "Acercar",
     "zoom-out": "Alejar",

@@ -1,8 +1,8 @@
 export default {
     "map": "Plan de salle",
     "row": "Rang {row}",
-    "seat-in-row": "Rang {row}, place {seat}",
-    "seat-at-table": "{table}, place {seat}",
+    "seat-in-row": { one: "Rang {row}, place {seat}", other: "Rang {row}, places {seat}" },
+    "seat-at-table": { one: "{table}, place {seat}", other: "{table}, places {seat}" },
     "stage": "Scène",
     "zoom-in": "Agrandir",
     "zoom-out": "Réduire",

@@ -1,8 +1,9 @@
 /* The buyer's basket for one event. It is a single held order that changes with each click. The page shows the buyer's selection
  * immediately, while the basket sends one request at a time, always for the latest selection. If the node rejects a request, the
- * selection reverts to the seats that are held. */
+ * selection reverts to the seats that are held. The buyer's other tabs adopt each change. */
 import { Problem, request, serverTime } from "../../shared/api.js";
 import { codeArgument, recordCodes, recordRejection } from "../codes.js";
+import { onBasketChange, shareBasket } from "../tabs.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {{ seat: string, type?: string|null, count?: number }} Place */
@@ -58,7 +59,23 @@ export class Basket {
     constructor(event, on) {
         this.#event = event;
         this.#on = on;
+        onBasketChange((change) => { if (change.event === event) this.adopt(change.order); });
     }
+
+    /** Takes over an order that was changed elsewhere. Clicks that the node has not confirmed yet are applied on top of it.
+     * @param {Order|null} order */
+    adopt(order) {
+        const before = this.#heldPlaces().map(toArgument), wanted = this.#selection.map(toArgument);
+        const added = this.#selection.filter((place) => !before.includes(toArgument(place)));
+        const isKept = (/** @type {Place} */ place) => !added.some((one) => one.seat === place.seat)
+            && (wanted.includes(toArgument(place)) || !before.includes(toArgument(place)));
+        this.#order = order && isHeld(order) ? order : null;
+        this.#selection = [...this.#heldPlaces().filter(isKept), ...added];
+        this.#on.changed();
+    }
+
+    /** Tells the other tabs about the current order. */
+    #share() { shareBasket({ event: this.#event, order: this.#order }); }
 
     order() { return this.#order; }
 
@@ -91,6 +108,7 @@ export class Basket {
             try {
                 const order = await this.#send(sent);
                 this.#order = order && isHeld(order) ? order : null;
+                this.#share();
                 if (keyOf(sent) === keyOf(this.#selection)) this.#selection = this.#heldPlaces();
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
@@ -128,10 +146,11 @@ export class Basket {
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 
-    /** Adopts an order from the node, for example after a reload, and selects its places. @param {Order|null} order */
+    /** Shows an order that this tab has just changed or received, and selects its places. @param {Order|null} order */
     setOrder(order) {
         this.#order = order && isHeld(order) ? order : null;
         this.#selection = this.#heldPlaces();
+        if (this.#order) this.#share();
         this.#on.changed();
     }
 

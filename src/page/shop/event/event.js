@@ -1,5 +1,5 @@
 /* The shop's page for one event: the live seat map, a form that finds seats without the map, and the buyer's basket. */
-import { Problem, request } from "../../shared/api.js";
+import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { money } from "../../shared/money.js";
@@ -10,14 +10,17 @@ import { createForm, fetchForms } from "../forms.js";
 import { slot } from "../slots.js";
 import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
-import { seatsOf } from "../order/ticket.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
-import { categoryName, describeSeat, availableCount, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
+import { fetchPerformance } from "../sale.js";
+import { describeSeat, availableCount, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
 import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
+import { heading, legend } from "./heading.js";
 import { createNotice } from "./notice.js";
+import { otherDateNote, pendingNote } from "./other_holds.js";
 import { createPanel } from "./panel.js";
 import { findParty } from "./party.js";
+import { SaleNote } from "./sale_note.js";
 import { createWaiting } from "./waiting.js";
 
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
@@ -25,24 +28,6 @@ import { createWaiting } from "./waiting.js";
 /** @typedef {import("../../shared/live.js").Change} Change */
 /** @typedef {import("../what.js").Prices} Prices */
 /** @typedef {import("./basket.js").Place} Place */
-
-/** Returns the map's legend, which shows the color and the price of each category.
- * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
-function legend(event, categories, accessible) {
-    return h("ul", { class: "legend" }, categories.map((category, i) => {
-        const price = priceOf(event.prices, category);
-        return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
-            price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
-    }), h("li", null, h("i", { class: "swatch taken" }), translate("taken")),
-    accessible && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), translate("accessible")));
-}
-
-/** @param {ShopEvent} event */
-function heading(event) {
-    return h("header", { class: "event-heading" }, h("h1", null, titleOf(event)),
-        h("p", { class: "soft" }, timeOf(event), event.attributes.place && h("br"), event.attributes.place),
-        event.attributes.text && h("p", { class: "event-text" }, event.attributes.text));
-}
 
 /** Returns the categories that a layout uses, most expensive first. @param {Layout} layout @param {Prices} [prices] */
 function categoriesByPrice(layout, prices) {
@@ -89,42 +74,41 @@ class Availability {
 class EventPage {
     #expiredNote = h("div", { class: "note stack", hidden: true });
     #waitingSlot = h("div");
+    #codeSlot = h("div");
+    /** Whether the code field asks for a presale code. It is undefined until the field exists. @type {boolean|undefined} */
+    #asksForPresale;
+    #wasOpen = true;
     /** The waiting list, which is created when the event first sells out. @type {ReturnType<typeof createWaiting>|null} */
     #waitingList = null;
     #lastAnnouncement = "";
     #refreshTimer = 0;
 
-    /** @param {string} id @param {ShopEvent} event @param {Layout} layout @param {Record<string, string>} taken
-     * @param {HTMLElement[]} forms The forms of the venue's guest commands. */
-    constructor(id, event, layout, taken, forms) {
-        this.id = id;
+    /** @param {ShopEvent} event @param {import("../sale.js").Performance|undefined} performance @param {Layout} layout
+     * @param {Record<string, string>} taken @param {HTMLElement[]} forms The forms of the venue's guest commands. */
+    constructor(event, performance, layout, taken, forms) {
+        const id = this.id = event.event;
         this.event = event;
         this.layout = layout;
-        this.hasEnded = isOver(event);
+        this.sale = new SaleNote(event, performance, () => this.#render());
         this.categories = categoriesByPrice(layout, event.prices);
         this.availability = new Availability(event, taken);
         const accessible = layout.rows.some((row) => row.seats.some((seat) => seat.accessible));
 
-        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.#addPlaces(places) });
-        this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.notice.show(problem),
+        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places) });
+        this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.#showRejection(problem),
             expired: (places) => this.#showExpired(places) });
         this.map = this.#createMap(taken);
         this.mapBox = h("div", { class: "house-map" }, this.map.element);
         this.panel = this.#createPanel();
         this.finder = createFinder({ prices: event.prices, categories: this.categories, accessible,
             find: (criteria) => this.#findSeats(criteria) });
-        this.areaFields = h("section", { class: "areas stack", hidden: this.hasEnded || layout.areas.length === 0 },
+        this.areaFields = h("section", { class: "areas stack" },
             h("h2", null, translate("areas")), layout.areas.map((area) => this.#areaField(area)));
         this.element = h("div", { class: "event-view" },
-            h("section", { class: "house", "aria-label": translate("map") }, heading(event),
+            h("section", { class: "house", "aria-label": translate("map") }, heading(event, performance), this.sale.element,
                 legend(event, this.categories, accessible), this.mapBox),
-            h("div", { class: "side stack" }, this.hasEnded && h("p", { class: "note" }, translate("over-text")),
-                this.#expiredNote,
-                this.panel.element, this.areaFields, this.finder, this.#waitingSlot,
-                !this.hasEnded && createCodeField(() => {
-                    this.#moveNotice(this.mapBox);
-                    return this.basket.applyCodes();
-                }), forms));
+            h("div", { class: "side stack" }, this.#expiredNote, this.panel.element, this.areaFields, this.finder,
+                this.#waitingSlot, this.#codeSlot, forms));
         this.#showAreaCounts();
     }
 
@@ -133,7 +117,7 @@ class EventPage {
         const { event, layout, categories } = this;
         return createSeatMap({
             layout, taken, categories, name: translate("map-of", { event: titleOf(event) }),
-            ...this.hasEnded && { canSelect: () => false },
+            canSelect: (seat) => seat.selected || (this.sale.isOpen() && (seat.mine || seat.state === "free")),
             describe: (seat) => describeSeat(seat, event.prices),
             hint: (seat) => describeSeat(seat, event.prices, false),
             onSelect: (seat) => {
@@ -193,11 +177,39 @@ class EventPage {
         parent.append(this.notice.element);
     }
 
-    /** Adds the seats that the node suggested to the selection. @param {Place[]} places */
-    async #addPlaces(places) {
+    /** Adds places to the selection. Resolves to whether they are now held. @param {Place[]} places */
+    async addPlaces(places) {
+        if (!this.notice.element.isConnected) this.#moveNotice(this.mapBox);
         const selection = this.basket.selection();
         await this.basket.select([...selection, ...places.filter((place) => !selection.some((one) => one.seat === place.seat))]);
         if (this.basket.order()) this.panel.focus();
+        return places.every((place) => this.basket.selection().some((one) => one.seat === place.seat));
+    }
+
+    /** Explains a rejection. If the sale has closed or needs a code, the page says so in its own words, because the node's
+     * message is written for staff.
+     * @param {import("../../shared/api.js").Problem} problem */
+    async #showRejection(problem) {
+        const mayConcernSale = ["sale_dates", "window"].includes(problem.rule ?? "")
+            || (problem.code === "DENIED" && !problem.rule);
+        if (mayConcernSale) await this.sale.refresh();
+        if (!this.notice.element.isConnected || this.notice.element.parentElement?.hidden) this.#moveNotice(this.mapBox);
+        if (!mayConcernSale || this.sale.isGeneral()) this.notice.show(problem);
+        else this.notice.showMessage(this.sale.isPresale() ? translate("presale-rejected") : this.sale.text());
+    }
+
+    /** Shows the code field: in the note about the sale during a presale, and below the basket during the general sale. */
+    #renderCodeField() {
+        const forPresale = this.sale.isPresale();
+        this.#codeSlot.hidden = !this.sale.isGeneral();
+        if (this.#asksForPresale === forPresale) return;
+        this.#asksForPresale = forPresale;
+        this.element.querySelector(".code-field")?.remove();
+        (forPresale ? this.sale.element : this.#codeSlot).append(createCodeField(() => {
+            this.#moveNotice(this.mapBox);
+            this.#render();
+            return this.basket.applyCodes();
+        }, forPresale));
     }
 
     /** Holds seats that match the finder form and shows them on the map.
@@ -236,8 +248,12 @@ class EventPage {
         const { basket, map } = this, selection = basket.selection(), labels = selection.map((place) => place.seat);
         map.select(labels, [...labels, ...basket.order()?.seats.map((place) => place.seat) ?? []]);
         this.panel.update();
-        const soldOut = !this.hasEnded && this.availability.free <= 0 && selection.length === 0;
-        this.finder.hidden = this.hasEnded || selection.length > 0 || soldOut || map.seats.size === 0;
+        const isOpen = this.sale.isOpen(), soldOut = isOpen && this.availability.free <= 0 && selection.length === 0;
+        if (isOpen !== this.#wasOpen) map.redraw();
+        this.#wasOpen = isOpen;
+        this.#renderCodeField();
+        this.areaFields.hidden = !isOpen || this.layout.areas.length === 0;
+        this.finder.hidden = !isOpen || selection.length > 0 || soldOut || map.seats.size === 0;
         if (soldOut && !this.#waitingList) {
             this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order));
             fill(this.#waitingSlot, this.#waitingList.element);
@@ -312,42 +328,46 @@ class EventPage {
     }
 }
 
-/** Fetches the basket's order whenever the tab becomes visible, because another tab may have changed it.
- * @param {Basket} basket */
-function refreshWhenVisible(basket) {
-    document.addEventListener("visibilitychange", async () => {
-        const order = basket.order();
-        if (document.hidden || !order || basket.isPending()) return;
-        await request("GET", `/shop/orders/${order.order}`).then((latest) => basket.setOrder(latest), (error) => {
-            if (!(error instanceof Problem)) throw error;
-        });
-    });
+/** Fetches the buyer's holds and sorts them for an event's page. The seats of those in `beingPaid` cannot change.
+ * @param {string} id The event's ID. */
+async function fetchHolds(id) {
+    /** @type {import("../what.js").Order[]} */
+    const holds = (await request("GET", "/shop/orders")).filter(isHeld);
+    const here = holds.filter((order) => order.seats.some((place) => place.event === id));
+    const isPaying = await Promise.all(here.map(isBeingPaid));
+    return { basket: here.find((_, i) => !isPaying[i]) ?? null, beingPaid: here.filter((_, i) => isPaying[i]),
+        elsewhere: holds.filter((order) => !here.includes(order)) };
 }
 
-/** Returns a note that links to an order whose payment is in progress. @param {import("../what.js").Order} order */
-function pendingNote(order) {
-    return h("p", { class: "note" }, translate("pending-seats", { seats: seatsOf(order) }), " ",
-        h("a", { href: orderPath(order.order) }, translate("pending-show")));
+/** Fetches the basket's order whenever the tab becomes visible, because a hidden tab may have missed a change.
+ * @param {EventPage} page */
+function refreshWhenVisible({ id, basket }) {
+    document.addEventListener("visibilitychange", async () => {
+        const before = basket.order(), holds = !document.hidden && await fetchHolds(id).catch(() => null);
+        if (holds && !basket.isPending() && basket.order() === before) basket.adopt(holds.basket);
+    });
 }
 
 /** Loads an event, renders its page and follows its seat changes.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
-    /** @type {[ShopEvent, Layout, any, import("../what.js").Order[], import("../forms.js").Form[]]} */
-    const [event, layout, seats, orders, forms] = await Promise.all([request("GET", path), request("GET", `${path}/layout`),
-        request("GET", `${path}/seats`), request("GET", "/shop/orders").catch(() => []), fetchForms(id)]);
+    const [[event, layout, seats], performance, holds, forms] = await Promise.all([
+        Promise.all([request("GET", path), request("GET", `${path}/layout`), request("GET", `${path}/seats`)]),
+        fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
-    const holds = orders.filter((order) => isHeld(order) && order.seats.some((place) => place.event === id));
-    const beingPaid = await Promise.all(holds.map(isBeingPaid)); // The seats of these orders cannot change.
-    const page = new EventPage(id, event, layout, seats.taken,
+    rememberTypeNames(event);
+    const page = new EventPage(event, performance, layout, seats.taken,
         [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })),
             ...slot("event", { event })]);
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() });
+    const production = performance?.production;
+    const notes = await Promise.all([...holds?.beingPaid.map(pendingNote) ?? [], ...holds?.elsewhere.map((order) =>
+        production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? []]);
+    page.sale.element.after(...notes.flatMap((note) => note ?? []));
     fill(main, page.element);
-    page.element.querySelector(".side")?.prepend(...holds.filter((_, i) => beingPaid[i]).map(pendingNote));
-    page.basket.setOrder(holds.find((_, i) => !beingPaid[i]) ?? null);
-    refreshWhenVisible(page.basket);
+    page.basket.adopt(holds?.basket ?? null);
+    refreshWhenVisible(page);
     if (hasPendingCode()) await page.basket.applyCodes();
 }

@@ -2,6 +2,7 @@
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
+import { priceRangeLabel } from "../sale.js";
 import { categoryName, priceOf, typeName, typesOf } from "../what.js";
 
 /** @typedef {import("../what.js").Prices} Prices */
@@ -30,10 +31,8 @@ export function stepper(name, note, value, changed) {
 /** Returns a price label for a ticket type, such as "from €22.00", or "" if the tickets cost nothing.
  * @param {Prices|undefined} prices @param {string|null} type */
 function priceLabel(prices, type) {
-    const all = prices?.prices.filter((one) => one.type === type).map((one) => one.price) ?? [];
-    if (all.length === 0 || Math.max(...all) === 0) return "";
-    return translate(Math.min(...all) < Math.max(...all) ? "from-price" : "one-price",
-        { price: money(Math.min(...all), prices?.currency) });
+    const all = prices?.prices.filter((one) => one.type === type).map((one) => one.all_in ?? one.price) ?? [];
+    return priceRangeLabel({ price_from: Math.min(...all), price_to: Math.max(...all), currency: prices?.currency });
 }
 
 /** Creates the form. `find` is called when the buyer submits it. `accessible` adds a field for wheelchair spaces.

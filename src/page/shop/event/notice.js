@@ -5,6 +5,17 @@ import { parsePlace } from "./basket.js";
 
 const CODES_WITH_USER_MESSAGE = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]);
 
+/** Returns a venue's message as sentences, followed by its hint. It leaves out the parts of the hint that are not for buyers: the
+ * name of the rule, which comes last, options of the command line, and suggested seats, for which the notice has a button.
+ * @param {import("../../shared/api.js").Problem} problem */
+function withHint({ detail, hint = "", rule }) {
+    const parts = hint.split("; ").slice(0, rule ? -1 : undefined)
+        .filter((part) => part && !/^(possible|free nearby): |--\w/.test(part));
+    if (parts.length === 0) return detail;
+    return [detail, parts.join("; ")]
+        .map((text) => text.charAt(0).toLocaleUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".")).join(" ");
+}
+
 /** Returns the message that a buyer sees for an error. Built-in rules and common error codes are translated.
  * @param {import("../../shared/api.js").Problem} problem @param {(label: string) => string} nameOf */
 export function errorMessage(problem, nameOf) {
@@ -12,7 +23,9 @@ export function errorMessage(problem, nameOf) {
     const translated = translate(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
     if (!/^(rule|code)-/.test(translated)) return translated;
     // A venue's custom rule supplies its own message.
-    if (CODES_WITH_USER_MESSAGE.has(problem.code) && problem.detail) return problem.detail;
+    if (CODES_WITH_USER_MESSAGE.has(problem.code) && problem.detail) {
+        return problem.rule || problem.code === "DENIED" ? withHint(problem) : problem.detail;
+    }
     console.error(problem.code, problem.detail);
     return translate("fault-here");
 }
@@ -23,6 +36,10 @@ export function errorMessage(problem, nameOf) {
 export function createNotice(on) {
     const element = h("div", { class: "notice", hidden: true, role: "group", "aria-label": translate("refused") });
     function hide() { element.hidden = true; }
+    function reveal() {
+        element.hidden = false;
+        element.scrollIntoView({ block: "nearest" });
+    }
     return {
         element, hide,
         /** Shows why a request was rejected. @param {import("../../shared/api.js").Problem} problem */
@@ -30,21 +47,21 @@ export function createNotice(on) {
             const text = errorMessage(problem, on.nameOf);
             const places = problem.alternatives.map(parsePlace);
             const names = places.map((place) => place.count ? `${place.count} × ${place.seat}`
-                : on.nameOf(place.seat)).join(", ");
+                : on.nameOf(place.seat)).join("; ");
             fill(element, h("p", null, text), places.length > 0 && h("button", { type: "button", class: "primary",
                 onclick: () => {
                     hide();
                     on.onAccept(places);
                 } }, translate("take-instead", { seats: names })),
             h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: hide }, "×"));
-            element.hidden = false;
+            reveal();
             announce(places.length > 0 ? `${text} ${translate("possible-instead", { seats: names })}` : text, "assertive");
         },
         /** Shows a message without suggested seats. @param {string} text */
         showMessage(text) {
             fill(element, h("p", null, text), h("button", { type: "button", class: "quiet", "aria-label": translate("close"),
                 onclick: hide }, "×"));
-            element.hidden = false;
+            reveal();
             announce(text);
         },
     };

@@ -19,10 +19,12 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         const order = await basket.settledOrder();
         if (order) onContinue(order);
     } }, translate("go-on"));
+    // On a phone, this bar stays at the bottom of the screen. Screen readers get the same facts from the list and the receipt.
+    const barText = h("p", { class: "basket-bar-text", "aria-hidden": "true" });
     const countdown = createCountdown({ extend: () => basket.extend(), ended: () => basket.expire() });
     const element = h("section", { class: "basket stack", "aria-labelledby": "basket", hidden: true },
         h("div", { class: "apart" }, h("h2", { id: "basket" }, translate("your-seats")), countdown.element), countdown.question,
-        list, cost, next,
+        list, cost, h("div", { class: "basket-bar" }, barText, next),
         h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, translate("give-back")));
 
     /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
@@ -61,6 +63,8 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             if (field instanceof HTMLElement) field.focus();
             else if (inside && !element.contains(document.activeElement)) next.focus();
             if (order) fill(cost, receipt(order));
+            fill(barText, h("strong", null, order?.price ? money(order.price, order.currency) : ""), h("span", null,
+                translate("tickets-count", { count: wanted.reduce((sum, place) => sum + (place.count ?? 1), 0) })));
             element.classList.toggle("working", basket.isPending());
             countdown.set(order?.expires_at ?? null);
         },

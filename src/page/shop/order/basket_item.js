@@ -1,23 +1,24 @@
 /* One held order at the checkout, with its seats, price and questions. A basket has several if it is for several events. */
 import { request } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
-import { publicPath } from "../../shared/paths.js";
 import { isHeld } from "../event/basket.js";
 import { amountDue, isBeingPaid } from "../payment/attempts.js";
 import { receipt } from "../receipt.js";
+import { rememberTypeNames } from "../what.js";
 import { createQuestions, fetchQuestions } from "./questions.js";
+import { loadSeatNames } from "./seats.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 
-/** Returns the path of an event's page. @param {ShopEvent} event */
-export const eventPath = (event) => publicPath(`/events/${encodeURIComponent(event.event)}`);
-
-/** Fetches the event of an order's first seat. An event that was removed has only its ID.
+/** Fetches the event of an order's first seat, and the names of the order's seats. An event that was removed has only its ID.
  * @param {Order} order @returns {Promise<ShopEvent>} */
-export function fetchEventOf(order) {
-    return request("GET", `/shop/events/${encodeURIComponent(order.seats[0]?.event ?? "")}`)
-        .catch(() => ({ event: order.seats[0]?.event, attributes: {}, counts: {} }));
+export async function fetchEventOf(order) {
+    const id = order.seats[0]?.event;
+    const [event] = await Promise.all([request("GET", `/shop/events/${encodeURIComponent(id ?? "")}`)
+        .catch(() => ({ event: id, attributes: {}, counts: {} })), loadSeatNames(order.seats)]);
+    rememberTypeNames(event);
+    return event;
 }
 
 /** Returns the buyer's other holds that one payment can cover together with this order. @param {Order} order */

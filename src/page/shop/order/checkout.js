@@ -13,9 +13,10 @@ import { contactFields, focusInvalid } from "../fields.js";
 import { notifyEmbedder } from "../frame.js";
 import { amountDue, goToPayment, orderPath, pay, paymentError } from "../payment/attempts.js";
 import { AT_DOOR, createMethodChoice } from "../payment/methods.js";
-import { BasketItem, eventPath, fetchOtherHolds } from "./basket_item.js";
-import { seatsOf } from "./ticket.js";
-import { timeOf, titleOf } from "../what.js";
+import { BasketItem, fetchOtherHolds } from "./basket_item.js";
+import { seatLines } from "./seats.js";
+import { onBasketChange, shareBasket } from "../tabs.js";
+import { eventPath, timeOf, titleOf } from "../what.js";
 
 /** @typedef {import("../what.js").Order} Order */
 
@@ -101,7 +102,7 @@ class Checkout {
     /** Returns an item's seats and receipt. Codes apply to the page's own order. @param {BasketItem} item */
     #summaryOf(item) {
         const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });
-        const seats = h("p", null, seatsOf(item.order)), title = titleOf(item.event);
+        const seats = h("ul", null, seatLines(item.order).map((line) => h("li", null, line))), title = titleOf(item.event);
         if (this.items.length === 1) return h("div", { class: "stack" }, seats, item.cost, codeField);
         return h("div", { class: "basket-item" },
             h("div", { class: "apart" }, h("h3", null, h("a", { href: eventPath(item.event) }, title)),
@@ -113,6 +114,7 @@ class Checkout {
     /** Releases an item's seats, and shows the checkout for the others. @param {BasketItem} item */
     async #remove(item) {
         if (!await this.#change(() => request("POST", "/shop/release", { order: item.order.order }))) return;
+        shareBasket({ event: item.event.event, order: null });
         location.replace(orderPath(this.items.filter((other) => other !== item)[0].order.order));
     }
 
@@ -145,6 +147,7 @@ class Checkout {
     #showError(text) {
         this.#errorNote.textContent = text;
         this.#errorNote.hidden = !text;
+        if (text) this.#errorNote.scrollIntoView({ block: "center" });
     }
 
     /** Returns the text that tells the buyer the current total. */
@@ -194,6 +197,7 @@ class Checkout {
             return;
         }
         for (const { order, price } of orders) await request("POST", "/shop/confirm", { order, price, contact });
+        for (const { event } of this.items) shareBasket({ event: event.event, order: null });
         clearCodes();
         await this.booked(orders.map(({ order }) => order));
         for (const { order } of orders) notifyEmbedder("booked", { order });
@@ -230,7 +234,18 @@ class Checkout {
 let current = null;
 
 /** Stops the checkout on display, if there is one. */
-export function stopCheckout() { current?.countdown.stop(); }
+export function stopCheckout() {
+    current?.countdown.stop();
+    current = null;
+}
+
+// The checkout shows an order again when another tab has changed its seats or its price.
+onBasketChange(({ event, order }) => {
+    const shown = current?.items.find((item) => item.event.event === event)?.order;
+    if (shown && JSON.stringify([shown.seats, shown.price]) !== JSON.stringify([order?.seats, order?.price])) {
+        void current?.reload(order ? translate("order-changed") : "");
+    }
+});
 
 /** Renders the checkout for a held order. If a payment provider is used, the checkout also includes the buyer's other
  * holds, so that one payment covers them all.
@@ -243,5 +258,6 @@ export async function showCheckout(main, settings, order, event, options) {
     fill(main, h("div", { class: "checkout" }, heading(items), checkout.form, checkout.summary, options.forms));
     checkout.startCountdown();
     checkout.contact.focus();
+    if (options.message) main.querySelector(".note.bad:not([hidden])")?.scrollIntoView({ block: "center" });
     if (hasPendingCode()) await checkout.applyCodes();
 }

@@ -9,14 +9,15 @@ import { sendsMail } from "../features.js";
 import { createFormCards, fetchForms } from "../forms.js";
 import { slot } from "../slots.js";
 import { rememberOrder, adoptGuestKey } from "./own_link.js";
-import { timeOf, titleOf } from "../what.js";
+import { eventPath, timeOf, titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
 import { PAY_QUERY, fetchAttempt, latestAttempt, orderPath } from "../payment/attempts.js";
 import { createBalanceForm } from "../payment/methods.js";
 import { createPending } from "../payment/pending.js";
-import { eventPath, fetchEventOf } from "./basket_item.js";
+import { fetchEventOf } from "./basket_item.js";
 import { paymentUrl, showCheckout, stopCheckout } from "./checkout.js";
-import { linkBox, redirectToDoor, seatsOf, showTicket } from "./ticket.js";
+import { seatsOf } from "./seats.js";
+import { linkBox, redirectToDoor, showTicket } from "./ticket.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {import("../main.js").Settings} Settings */
@@ -99,7 +100,6 @@ class OrderPage {
         this.#sawReturn = isReturned(attempt);
         const hasFailed = attempt.status === "failed" || attempt.status === "expired";
         await this.#reload(hasFailed && !abandoned ? translate("payment-failed") : "");
-        if (hasFailed && !abandoned) this.main.querySelector(".note.bad:not([hidden])")?.scrollIntoView({ block: "center" });
     };
 
     /** Renders the tickets of a single order, or links to those of a basket. @param {string[]} ids */

@@ -4,6 +4,7 @@ import { h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { questionField } from "../fields.js";
 import { typeName } from "../what.js";
+import { placeOf } from "./seats.js";
 
 /** @typedef {import("../fields.js").Question} Question */
 /** @typedef {import("../what.js").Order} Order */
@@ -30,7 +31,7 @@ export function createQuestions(order, questions) {
     const orderFields = all.filter((one, i) => all.findIndex((other) => other.name === one.name) === i)
         .map((question) => questionField(question, order.answers?.[question.name], order.currency));
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place)).map((place, i) => ({
-        title: translate("ticket-number", { number: i + 1, seat: [place.seat, place.type && typeName(place.type)]
+        title: translate("ticket-number", { number: i + 1, seat: [placeOf(place), place.type && typeName(place.type)]
             .filter(Boolean).join(", ") }),
         fields: (questions.get(place.event) ?? []).filter((one) => one.per === "ticket")
             .map((question) => questionField(question, order.ticket_answers?.[i]?.[question.name], order.currency)),

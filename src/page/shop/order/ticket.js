@@ -8,13 +8,9 @@ import { browserStore } from "../../shared/storage.js";
 import { sendsMail } from "../features.js";
 import { receipt } from "../receipt.js";
 import { createResendForm } from "../resend.js";
-import { timeOf, titleOf } from "../what.js";
+import { rememberTypeNames, timeOf, titleOf, typeName } from "../what.js";
 import { privateLink } from "./own_link.js";
-
-/** Formats an order's seats as one line, such as "C4, C5, 2 × FLOOR".
- * @param {import("../what.js").Order} order */
-export const seatsOf = (order) => order.seats.map((place) => place.count ? `${place.count} × ${place.seat}`
-    : place.seat).join(", ");
+import { loadSeatNames, placeOf, seatLines } from "./seats.js";
 
 /** Returns a card that shows the buyer's private link and a button to copy it. */
 export function linkBox() {
@@ -51,12 +47,12 @@ function findTicket(code) {
 }
 
 /** Returns the QR code of one ticket, with its seat and its code as text.
- * @param {{ code: string, seat: string, type?: string }} ticket */
+ * @param {{ code: string, event: string, seat: string, type?: string }} ticket */
 function ticketCode(ticket) {
     return h("div", { class: "ticket-code" },
-        h("strong", null, ticket.seat + (ticket.type ? ` (${ticket.type})` : "")),
+        h("strong", null, placeOf(ticket) + (ticket.type ? ` (${typeName(ticket.type)})` : "")),
         h("img", { class: "code", src: ticketImage(ticket.code), width: 200, height: 200,
-            alt: translate("ticket-alt", { seat: ticket.seat }) }),
+            alt: translate("ticket-alt", { seat: placeOf(ticket) }) }),
         h("p", { class: "order-id" }, ticket.code));
 }
 
@@ -83,7 +79,9 @@ export async function showOneTicket(main, code) {
         fill(main, h("section", { class: "middle stack" }, h("h1", null, translate("ticket-void"))));
         return;
     }
-    const event = await request("GET", `/shop/events/${encodeURIComponent(ticket.event)}`);
+    const [event] = await Promise.all([request("GET", `/shop/events/${encodeURIComponent(ticket.event)}`),
+        loadSeatNames([ticket])]);
+    rememberTypeNames(event);
     fill(main, h("div", { class: "ticket-view stack" }, h("article", { class: "ticket" },
         h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)), h("p", null, timeOf(event))),
         ticketCode({ ...ticket, code }))));
@@ -111,7 +109,7 @@ export async function showTicket(main, settings, order, event, { forms, payment 
                     event.attributes.place && h("div", null, h("dt", null, translate("place")),
                         h("dd", null, event.attributes.place)),
                     h("div", { class: "wide" }, h("dt", null, translate("seats")),
-                        h("dd", { class: "ticket-seats" }, seatsOf(order))),
+                        h("dd", { class: "ticket-seats" }, seatLines(order).map((line) => h("div", null, line)))),
                     holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)),
                     h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)))),
             codes),

@@ -1,0 +1,65 @@
+/* The top of an event's page: its title and date, the choice of another date, and the legend with the prices. */
+import { fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { publicPath } from "../../shared/paths.js";
+import { translate } from "../../shared/text.js";
+import { DateList } from "../programme/dates.js";
+import { categoryName, priceOf, productionPath, timeOf, titleOf } from "../what.js";
+
+/** @typedef {import("../what.js").ShopEvent} ShopEvent */
+/** @typedef {import("../what.js").Prices} Prices */
+
+/** Returns the button that opens a dialog with the other dates of a production.
+ * @param {string} production @param {string} current */
+function dateChoice(production, current) {
+    async function open() {
+        const body = h("div", { class: "date-dialog-body" });
+        const dialog = h("dialog", { class: "date-dialog", "aria-labelledby": "date-dialog", onclose: () => dialog.remove(),
+            onclick: (/** @type {Event} */ click) => { if (click.target === dialog) dialog.close(); } },
+        h("div", { class: "date-dialog-head" }, h("h2", { id: "date-dialog" }, translate("choose-date")),
+            h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: () => dialog.close() },
+                "×")),
+        body);
+        document.body.append(dialog);
+        dialog.showModal();
+        fill(body, await new DateList({ production, current, heading: "h3" }).load().then((list) => list.element,
+            () => h("p", { class: "note bad", role: "alert" }, translate("fault-here"))));
+    }
+    return h("button", { type: "button", class: "change-date", "aria-haspopup": "dialog", onclick: open },
+        translate("other-date"));
+}
+
+/** Returns the heading. For a date of a production, it has the picture and leads to the other dates.
+ * @param {ShopEvent} event @param {import("../sale.js").Performance} [performance] */
+export function heading(event, performance) {
+    const { production, picture } = performance ?? {}, { place, text } = event.attributes;
+    return h("header", { class: "event-top" }, picture && h("img", { class: "poster", src: publicPath(picture), alt: "" }),
+        h("div", { class: "event-heading" },
+            h("h1", null, production ? h("a", { href: productionPath(production) }, titleOf(event)) : titleOf(event)),
+            h("p", { class: "soft" }, timeOf(event), place && h("br"), place), text && h("p", { class: "event-text" }, text)),
+        production && dateChoice(production, event.event));
+}
+
+/** Returns the note that the prices include all fees, with their breakdown, or null if there are no fees.
+ * @param {Prices|undefined} prices */
+function feeNote(prices) {
+    const full = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];
+    if (full.length === 0) return null;
+    const amount = (/** @type {number} */ minor) => money(minor, prices?.currency);
+    return h("details", { class: "fee-note" }, h("summary", null, translate("fees-included")),
+        h("ul", null, full.map(({ category, price, all_in: total = price, per_order: once }) => h("li", null,
+            translate("fees-breakdown", { category: categoryName(category), total: amount(total), price: amount(price),
+                fees: amount(total - price) }), once ? ` ${translate("fees-once", { amount: amount(once) })}` : null))));
+}
+
+/** Returns the map's legend, which shows the color and the all-in price of each category.
+ * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
+export function legend(event, categories, accessible) {
+    return [h("ul", { class: "legend" }, categories.map((category, i) => {
+        const price = priceOf(event.prices, category);
+        return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
+            price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
+    }), h("li", null, h("i", { class: "swatch taken" }), translate("taken")),
+    accessible && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), translate("accessible"))),
+    feeNote(event.prices)];
+}

@@ -1,0 +1,57 @@
+/* Follows the state of an event's sale on its page, and explains it while tickets are not on general sale. */
+import { serverTime } from "../../shared/api.js";
+import { h } from "../../shared/dom.js";
+import { hasUsableCode } from "../codes.js";
+import { fetchPerformance, saleText } from "../sale.js";
+import { isOver } from "../what.js";
+
+const SPREAD_MS = 2000; // Waiting browsers check the sale at random times within this period, not all at once.
+const TIMER_MAX_MS = 3600 * 1000;
+
+export class SaleNote {
+    #text = h("p", { role: "status" });
+    #timer = 0;
+    #changed;
+    /** @type {{ sale: import("../sale.js").Sale, time_zone?: string }} */
+    #entry;
+
+    /** @param {import("../what.js").ShopEvent} event @param {import("../sale.js").Performance|undefined} performance
+     * @param {() => void} changed Called after the state has been fetched again. */
+    constructor(event, performance, changed) {
+        this.event = event.event;
+        this.#changed = changed;
+        this.#entry = performance ?? { sale: { state: isOver(event) ? "over" : event.status === "open" ? "on_sale" : "closed" } };
+        this.element = h("div", { class: "note sale-note" }, this.#text);
+        this.#show();
+    }
+
+    /** Returns whether the buyer needs a code to buy now. */
+    isPresale() { return this.#entry.sale.state === "presale"; }
+
+    /** Returns whether the general sale is running, even if no seat is left. */
+    isGeneral() { return this.#entry.sale.state === "on_sale" || this.#entry.sale.state === "sold_out"; }
+
+    /** Returns whether this buyer may select seats. */
+    isOpen() { return this.isGeneral() || (this.isPresale() && hasUsableCode()); }
+
+    /** Returns the explanation, or "" during the general sale. */
+    text() { return saleText(this.#entry); }
+
+    /** Updates the note, and schedules a check for the time when the presale or the sale opens. */
+    #show() {
+        const { state, at, presale_at: presaleAt } = this.#entry.sale, opensAt = state === "scheduled" ? presaleAt ?? at : at;
+        if (this.#text.textContent !== this.text()) this.#text.textContent = this.text();
+        this.element.hidden = this.isGeneral();
+        clearTimeout(this.#timer);
+        if (!opensAt || (state !== "scheduled" && state !== "presale")) return;
+        const waitMs = Math.min(Math.max(opensAt - serverTime(), SPREAD_MS / 2), TIMER_MAX_MS);
+        this.#timer = window.setTimeout(() => this.refresh(), waitMs + Math.random() * SPREAD_MS);
+    }
+
+    /** Fetches the state again. */
+    async refresh() {
+        this.#entry = await fetchPerformance(this.event) ?? this.#entry;
+        this.#show();
+        this.#changed();
+    }
+}

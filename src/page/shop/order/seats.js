@@ -1,0 +1,52 @@
+/* Names the places of orders by section, row and seat. Orders contain only labels, so the names are fetched separately. */
+import { request } from "../../shared/api.js";
+import { seatName } from "../../shared/seat_names.js";
+
+/** @typedef {import("../what.js").OrderSeat} OrderSeat */
+
+const LABELS_PER_REQUEST = 50; // This keeps the URL short enough for proxies.
+
+/** The names that have been fetched, by "EVENT:LABEL". @type {Map<string, import("../../shared/seat_names.js").Parts>} */
+const names = new Map();
+
+/** @param {OrderSeat} place */
+const keyOf = ({ event, seat }) => `${event}:${seat}`;
+
+/** Fetches the names of these places. If that fails, their labels are shown instead. @param {OrderSeat[]} places */
+export async function loadSeatNames(places) {
+    const unknown = places.filter((place) => !place.count && !names.has(keyOf(place)));
+    await Promise.all([...new Set(unknown.map((place) => place.event))].map(async (event) => {
+        const labels = unknown.filter((place) => place.event === event).map((place) => ["labels", place.seat]);
+        while (labels.length > 0) {
+            const query = new URLSearchParams([["event", event], ...labels.splice(0, LABELS_PER_REQUEST)]);
+            const found = await request("GET", `/shop/usher:seat-names?${query}`).catch(() => []);
+            for (const parts of found) names.set(keyOf({ event, seat: parts.seat }), parts);
+        }
+    }));
+}
+
+/** Returns the name of one ticket's place, such as "Stalls, Row C, seat 4" or "FLOOR". @param {OrderSeat} place */
+export function placeOf(place) {
+    const parts = names.get(keyOf(place));
+    return parts ? seatName(parts) : place.seat;
+}
+
+/** Returns one text for each row or area of an order, such as "Stalls, Row C, seats 4, 5" or "2 × FLOOR".
+ * @param {{ seats: OrderSeat[] }} order */
+export function seatLines(order) {
+    /** @type {Map<string, OrderSeat[]>} */
+    const rows = new Map();
+    for (const place of order.seats) {
+        const parts = names.get(keyOf(place));
+        const key = JSON.stringify(parts ? [place.event, parts.section, parts.row, parts.table] : place);
+        rows.set(key, [...rows.get(key) ?? [], place]);
+    }
+    return [...rows.values()].map((places) => {
+        const [first] = places, parts = names.get(keyOf(first));
+        if (!parts) return first.count ? `${first.count} × ${first.seat}` : first.seat;
+        return seatName({ ...parts, number: places.map((place) => names.get(keyOf(place))?.number).join(", ") }, places.length);
+    });
+}
+
+/** Formats an order's places as one line. @param {{ seats: OrderSeat[] }} order */
+export const seatsOf = (order) => seatLines(order).join("; ");

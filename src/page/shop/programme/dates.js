@@ -1,0 +1,129 @@
+/* A list of upcoming dates with their prices and availability. It is grouped and filtered by month, and loaded page by page. */
+import { Problem } from "../../shared/api.js";
+import { announce, fill, h } from "../../shared/dom.js";
+import { locale, translate } from "../../shared/text.js";
+import { startOf } from "../../shared/time.js";
+import { errorMessage } from "../event/notice.js";
+import { fetchProgramme, priceRangeLabel, saleLabel } from "../sale.js";
+import { eventPath, timeOf, titleOf } from "../what.js";
+
+/** @typedef {import("../sale.js").Performance} Performance */
+/** `production` limits the list to one production, and `current` is the ID of the event on display. `heading` is the element
+ * for the months' headings. With `inUrl`, the chosen month is kept in the address, so that the Back button returns to it.
+ * @typedef {{ production?: string, current?: string, heading: "h2"|"h3", inUrl?: boolean }} Options */
+
+const PAGE_SIZE = 24;
+
+/** Returns the date badge of an event: weekday, day and month. @param {Performance} date */
+function dateBadge(date) {
+    if (!startOf(date)) return h("span", { class: "day" });
+    return h("span", { class: "day" }, h("span", null, timeOf(date, { weekday: "short" })), " ",
+        h("strong", null, timeOf(date, { day: "numeric" })), " ", h("span", null, timeOf(date, { month: "short" })));
+}
+
+/** Returns the list item that links to a date. Within one production, it shows the time instead of the title.
+ * @param {Performance} date @param {Options} options */
+function dateItem(date, { production, current }) {
+    const time = timeOf(date, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
+    const hasPrice = !["closed", "cancelled", "over"].includes(date.sale.state);
+    return h("li", null, h("a", { class: "event", href: eventPath(date), "aria-current": date.event === current && "page" },
+        dateBadge(date),
+        h("span", { class: "event-name" }, h("strong", null, production && time ? time : titleOf(date)),
+            h("span", { class: "soft" }, [!production && time, date.attributes.place].filter(Boolean).join(" · "))),
+        h("span", { class: "event-side" }, h("span", { class: "from" }, hasPrice && priceRangeLabel(date)), saleLabel(date))));
+}
+
+/** Formats a month such as "2027-03" as "Mar 2027". @param {string} month */
+const monthName = (month) =>
+    new Date(`${month}-01T00:00Z`).toLocaleDateString(locale(), { month: "short", year: "numeric", timeZone: "UTC" });
+
+export class DateList {
+    #months = h("div", { class: "months", role: "group", "aria-label": translate("months") });
+    #groups = h("div", { class: "month-groups" });
+    #errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
+    #more = h("button", { type: "button", class: "more", hidden: true, onclick: () => this.#showMore() },
+        translate("more-dates"));
+    #month = "";
+    /** The cursor of the next page. @type {string|undefined} */
+    #after;
+    /** Counts the requests, so that a response is dropped if the buyer has chosen another month in the meantime. */
+    #requests = 0;
+
+    /** @param {Options} options */
+    constructor(options) {
+        this.options = options;
+        this.element = h("div", { class: "dates" }, this.#months, this.#errorNote, this.#groups, this.#more);
+    }
+
+    /** Shows the first page. Throws a Problem if it cannot be loaded. */
+    async load() {
+        const linked = this.options.inUrl && new URLSearchParams(location.search).get("month");
+        await this.#showPage(linked && /^\d{4}-(0[1-9]|1[0-2])$/.test(linked) ? linked : "");
+        return this;
+    }
+
+    /** Fetches a page and shows it, in place of the current dates unless `after` is given. Returns the first new item.
+     * @param {string} month A month such as "2027-03", or "" for all. @param {string} [after] */
+    async #showPage(month, after) {
+        const number = ++this.#requests;
+        const page = await fetchProgramme({ production: this.options.production, month, after, limit: PAGE_SIZE });
+        if (number !== this.#requests) return undefined;
+        [this.#month, this.#after] = [month, page.after];
+        const isEmpty = page.dates.length === 0 && !page.after;
+        if (!after) fill(this.#groups, isEmpty && h("p", { class: "soft" }, translate("no-events")));
+        const items = page.dates.map((date) => this.#listFor(date).appendChild(dateItem(date, this.options)));
+        this.#more.hidden = !page.after;
+        this.#showMonths(page.months);
+        return items[0];
+    }
+
+    /** Returns the list for a date's month, and appends it with its heading if it is new. @param {Performance} date */
+    #listFor(date) {
+        const name = startOf(date) ? timeOf(date, { month: "long", year: "numeric" }) : translate("no-date");
+        const last = this.#groups.lastElementChild;
+        if (last?.previousElementSibling?.textContent === name) return last;
+        this.#groups.append(h(this.options.heading, { class: "month" }, name));
+        return this.#groups.appendChild(h("ul", { class: "events" }));
+    }
+
+    /** Creates the buttons for the months once, and marks the chosen one. @param {string[]} months */
+    #showMonths(months) {
+        if (!this.#months.firstChild) {
+            this.#months.hidden = months.length < 2 && !this.#month;
+            fill(this.#months, ["", ...months].map((month) => h("button", { type: "button", "data-month": month,
+                onclick: () => this.#choose(month) }, month ? monthName(month) : translate("all-months"))));
+        }
+        for (const button of this.#months.querySelectorAll("button")) {
+            button.ariaPressed = String(button.dataset.month === this.#month);
+        }
+    }
+
+    /** Runs a request that the buyer started, and shows its error. @param {() => Promise<void>} work */
+    async #reporting(work) {
+        this.#errorNote.hidden = true;
+        try {
+            await work();
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            this.#errorNote.textContent = errorMessage(error, (label) => label);
+            this.#errorNote.hidden = false;
+            this.#errorNote.scrollIntoView({ block: "nearest" });
+        }
+    }
+
+    /** Shows the dates of one month, or of all. @param {string} month */
+    #choose(month) {
+        return this.#reporting(async () => {
+            await this.#showPage(month);
+            announce(translate("dates-shown", { count: this.#groups.querySelectorAll("li").length }));
+            const url = new URL(location.href);
+            if (this.#month) url.searchParams.set("month", this.#month); else url.searchParams.delete("month");
+            if (this.options.inUrl) history.replaceState(null, "", url);
+        });
+    }
+
+    /** Appends the next page, and moves the focus to its first date. */
+    #showMore() {
+        return this.#reporting(async () => (await this.#showPage(this.#month, this.#after))?.querySelector("a")?.focus());
+    }
+}

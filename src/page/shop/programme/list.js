@@ -1,0 +1,42 @@
+/* The shop's first page: the buyer's own orders, the productions, and all upcoming dates. */
+import { request } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { translate } from "../../shared/text.js";
+import { isBeingPaid, orderPath } from "../payment/attempts.js";
+import { createResendForm } from "../resend.js";
+import { fetchPerformance } from "../sale.js";
+import { timeOf, titleOf } from "../what.js";
+import { DateList } from "./dates.js";
+import { createProductionCards } from "./productions.js";
+
+/** @typedef {import("../what.js").Order} Order */
+
+/** Returns the list item that links to one of the buyer's orders. @param {Order} order */
+async function orderItem(order) {
+    const [event, beingPaid] = await Promise.all([order.seats[0] && fetchPerformance(order.seats[0].event),
+        order.status === "held" && isBeingPaid(order).catch(() => false)]);
+    const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
+    const label = translate(beingPaid ? "pending" : order.status === "held" ? "held-for-you" : "tickets-count", { count });
+    return h("li", null, h("a", { class: "button", href: orderPath(order.order) },
+        h("strong", null, event ? titleOf(event) : order.order), " ", h("span", { class: "soft" },
+            [label, event && timeOf(event, { day: "numeric", month: "short" })].filter(Boolean).join(" · "))));
+}
+
+/** Returns a section with the buyer's held and booked orders, or null if there are none. */
+async function ownOrders() {
+    /** @type {Order[]} */
+    const orders = await request("GET", "/shop/orders").catch(() => []);
+    const live = orders.filter((order) => order.status === "booked" || order.status === "held");
+    if (live.length === 0) return null;
+    return h("section", { class: "own", "aria-labelledby": "own" }, h("h2", { id: "own" }, translate("your-tickets")),
+        h("ul", { class: "own-list" }, await Promise.all(live.map(orderItem))));
+}
+
+/** @param {HTMLElement} main @param {import("../main.js").Settings} settings */
+export async function showList(main, settings) {
+    const [own, cards, dates] = await Promise.all([ownOrders(), createProductionCards(),
+        new DateList({ heading: "h3", inUrl: true }).load()]);
+    document.title = [translate("programme"), settings.name].filter(Boolean).join(" · ");
+    fill(main, h("div", { class: "programme" }, own, h("h1", null, translate("programme")), cards,
+        h("h2", { class: cards ? "dates-title" : "unseen" }, translate("all-dates")), dates.element, createResendForm()));
+}

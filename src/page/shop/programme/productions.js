@@ -1,0 +1,75 @@
+/* The cards of the productions on the shop's first page, and the page of one production with its dates. */
+import { request } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { publicPath } from "../../shared/paths.js";
+import { translate } from "../../shared/text.js";
+import { createCodeField } from "../codes.js";
+import { priceRangeLabel, saleLabel, saleText } from "../sale.js";
+import { formatPeriod, productionPath } from "../what.js";
+import { DateList } from "./dates.js";
+
+/** The response of `production`.
+ * @typedef {import("../sale.js").PriceRange & { production: string, title: string, text?: string, picture?: string,
+ *   time_zone?: string, first_at?: number, last_at?: number, sale: import("../sale.js").Sale }} Production */
+
+const COLOR_COUNT = 6;
+
+/** Returns a production's picture, or else its initial on a color that depends on its ID. @param {Production} production */
+function poster({ production, title, picture }) {
+    if (picture) return h("img", { class: "poster", src: publicPath(picture), alt: "", loading: "lazy" });
+    const color = [...production].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % COLOR_COUNT;
+    return h("span", { class: `poster c${color}`, "aria-hidden": "true", "data-initial": [...title][0] });
+}
+
+/** Returns the period from a production's first date to its last, or "". @param {Production} production */
+const runOf = ({ first_at: first, last_at: last, time_zone: zone }) => first && last ? formatPeriod(first, last, zone) : "";
+
+/** Returns a production's lowest price and the state of its sale. @param {Production} production */
+const offerOf = (production) =>
+    h("span", { class: "offer" }, h("span", { class: "from" }, priceRangeLabel(production)), saleLabel(production));
+
+/** Returns the list item that links to a production. @param {Production} production */
+function card(production) {
+    return h("li", null, h("a", { class: "production", href: productionPath(production.production) }, poster(production),
+        h("span", { class: "production-about" }, h("strong", null, production.title),
+            h("span", { class: "soft" }, runOf(production)), offerOf(production))));
+}
+
+/** Returns the cards of the current productions, or null if there are none. The dates are listed even if this fails. */
+export async function createProductionCards() {
+    const list = h("ul", { class: "productions", "aria-label": translate("productions") });
+    const more = h("button", { type: "button", class: "more" }, translate("more-productions"));
+    /** @type {string|undefined} */
+    let after;
+    /** Appends the next page, and returns its first card. */
+    async function showPage() {
+        const from = after;
+        const page = await request("GET", `/shop/usher:productions${from ? `?after=${encodeURIComponent(from)}` : ""}`)
+            .catch(() => null);
+        if (!page || from !== after) return undefined;
+        after = page.after;
+        more.hidden = !after;
+        return page.productions.map((/** @type {Production} */ one) => list.appendChild(card(one)))[0];
+    }
+    more.onclick = async () => (await showPage())?.querySelector("a")?.focus();
+    return await showPage() ? h("div", { class: "season" }, list, more) : null;
+}
+
+/** Renders the page of a production.
+ * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
+export async function showProduction(main, settings, id) {
+    /** @type {[Production, DateList]} */
+    const [production, dates] = await Promise.all([request("GET", `/shop/usher:production?id=${encodeURIComponent(id)}`),
+        new DateList({ production: id, heading: "h3", inUrl: true }).load()]);
+    const note = saleText(production), isPresale = production.sale.state === "presale";
+    document.title = [production.title, settings.name].filter(Boolean).join(" · ");
+    fill(main, h("div", { class: "programme" },
+        h("p", null, h("a", { class: "back", href: publicPath("/") }, `← ${translate("programme")}`)),
+        h("header", { class: production.picture ? "production-head with-picture" : "production-head" },
+            production.picture && poster(production),
+            h("div", { class: "stack" },
+                h("div", null, h("h1", null, production.title), h("p", { class: "soft" }, runOf(production))),
+                production.text && h("p", { class: "production-text" }, production.text), offerOf(production),
+                note && h("div", { class: "note" }, h("p", null, note), isPresale && createCodeField(async () => {}, true)))),
+        h("h2", { class: "dates-title" }, translate("choose-date")), dates.element));
+}

@@ -1,0 +1,60 @@
+/* Whether an event is on sale, as the command `programme` reports it, and the texts that tell buyers about it. */
+import { request } from "../shared/api.js";
+import { h } from "../shared/dom.js";
+import { money } from "../shared/money.js";
+import { translate } from "../shared/text.js";
+import { formatMoment } from "./what.js";
+
+/** `at` is when the general sale opens, and `presale_at` is when the presale does.
+ * @typedef {{ state: "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled", at?: number,
+ *   presale_at?: number }} Sale */
+/** @typedef {{ currency?: string|null, price_from?: number, price_to?: number }} PriceRange */
+/** One date of the programme.
+ * @typedef {PriceRange & { event: string, production?: string, attributes: Record<string, any>, starts_at?: number,
+ *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
+
+const FEW_SEATS = 20, FEW_SHARE = 0.1; // Below either of these, buyers see how many tickets are left.
+
+/** Fetches a page of the programme. @param {Record<string, string|number|undefined>} filter
+ * @returns {Promise<{ dates: Performance[], months: string[], after?: string }>} */
+export function fetchProgramme(filter) {
+    const given = Object.entries(filter).flatMap(([name, value]) => value ? [[name, String(value)]] : []);
+    return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
+}
+
+/** Fetches the programme's entry for one event. It is undefined if the node cannot tell, as during an upgrade.
+ * @param {string} event @returns {Promise<Performance|undefined>} */
+export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);
+
+/** Returns a label such as "from €22.00", or "" if the tickets cost nothing. @param {PriceRange} range */
+export function priceRangeLabel({ price_from: from = 0, price_to: to = from, currency }) {
+    return to > 0 ? translate(from < to ? "from-price" : "one-price", { price: money(from, currency) }) : "";
+}
+
+/** Returns the short label for a sale's state, such as "Sold out", "Only 3 left" or "On sale from 5 Mar, 10:00".
+ * @param {{ sale: Sale, time_zone?: string, free?: number, capacity?: number }} entry A date or a production. */
+export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0 }) {
+    /** @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
+    const label = (tone, key, values) => h("span", { class: `left ${tone}` }, translate(key, values));
+    const short = (/** @type {number} */ ms) =>
+        formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric", minute: "2-digit" });
+    if (sale.state === "on_sale") {
+        const isScarce = free < FEW_SEATS || free < capacity * FEW_SHARE;
+        return isScarce ? label("few", "few-left", { count: free }) : label("plenty", "left");
+    }
+    if (sale.state === "presale") return label("soon", "sale-presale");
+    if (sale.state === "scheduled" && sale.at) return label("soon", "sale-from", { date: short(sale.at) });
+    return label("none", { sold_out: "sold-out", over: "over" }[String(sale.state)] ?? `sale-${sale.state}`);
+}
+
+/** Returns the sentences that explain why tickets are not on general sale, or "" if they are.
+ * @param {{ sale: Sale, time_zone?: string }} entry A date or a production. */
+export function saleText({ sale: { state, at, presale_at: presaleAt }, time_zone: zone }) {
+    if (state === "on_sale" || state === "sold_out") return "";
+    if (state === "over") return translate("over-text");
+    const general = at && translate(state === "presale" ? "sale-general-text" : "sale-from-text",
+        { date: formatMoment(at, zone) });
+    if (state === "presale") return [translate("sale-presale-text"), general].filter(Boolean).join(" ");
+    if (state !== "scheduled" || !general) return translate(`sale-${state}-text`);
+    return presaleAt ? `${general} ${translate("sale-presale-from-text", { date: formatMoment(presaleAt, zone) })}` : general;
+}
