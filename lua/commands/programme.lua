@@ -142,9 +142,10 @@ local function show_production(tx, req)
         response.picture_data = production.picture and pictures.data_url(tx, production.picture)
     end
     if sale_dates.is_box_office(tx.user) then
-        response.upcoming = json.list {}
+        response.upcoming, response.has_orders = json.list {}, false
         for _, event in ipairs(productions.events(tx, production.id)) do
             if (event.starts_at or math.maxinteger) > tx.now then table.insert(response.upcoming, event.id) end
+            response.has_orders = response.has_orders or tx:orders { event = event, limit = 1 }[1] ~= nil
         end
     end
     return response

@@ -89,7 +89,7 @@ for names, shared in pairs {
     ["add-event set-event open-event close-event"] = EVENT,
     ["production add-production set-production"] = layout("production title text picture status sale chart currency"
         .. " time_zone duration on_sale_at presale_at online_until dates_count first_at last_at next_at price_from"
-        .. " price_to price_list presale_code free capacity upcoming picture_data index"),
+        .. " price_to price_list presale_code free capacity upcoming has_orders picture_data index"),
     ["programme"] = layout "dates months after index",
     ["productions"] = layout "productions latest after index",
     ["block unblock"] = layout "event status seats index reason",

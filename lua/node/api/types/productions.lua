@@ -64,6 +64,7 @@ object("Production", "A show with its dates, prices and sale dates.", {
     { "free?", "integer", "The free places at all dates that are not cancelled. Only for operators." },
     { "capacity?", "integer", "The places at those dates that are not blocked. Only for operators." },
     { "upcoming?", "string[]", "The IDs of the dates that have not started. Only from `production`, for operators." },
+    { "has_orders?", "boolean", "Whether a date has or had an order. Only from `production`, for operators." },
     { "picture_data?", "string", "The picture as a data: URL. Only with `--picture-data`." },
     INDEX,
 })

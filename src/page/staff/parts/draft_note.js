@@ -26,5 +26,7 @@ export function draftNote({ event, attributes }) {
     button.onclick = () => runAction(button, errorSlot, () => publish(event));
     const action = typeof attributes.production === "string"
         ? h("a", { href: staffUrl("productions", attributes.production) }, t("to-production")) : button;
-    return h("div", { class: "note line" }, t("is-draft"), can("open-event") && action, errorSlot);
+    const note = h("div", { class: "note line" }, t("is-draft"), can("open-event") && action, errorSlot);
+    note.style.marginTop = "var(--s2)";
+    return note;
 }

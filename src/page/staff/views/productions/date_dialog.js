@@ -57,7 +57,7 @@ export function changeDate(date) {
         button.onclick = () => perform(button, run);
         return button;
     });
-    const help = date.free < date.capacity ? t("move-help") : undefined;
+    const help = date.sale.state === "draft" ? undefined : t("move-help");
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled" && [field(t("new-start"), start, { help }), move], buttons, errorSlot,
         h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));

@@ -33,7 +33,7 @@ function figures(production) {
 class Overview {
     #content = h("div", { class: "stack wide-gap" });
     #errorSlot = h("div");
-    #result = h("p", { class: "note", role: "status", tabindex: -1, hidden: true });
+    #result = h("p", { class: "note production-result", role: "status", tabindex: -1, hidden: true });
     element = h("div", { class: "stack" }, this.#result, this.#errorSlot, this.#content);
     title = "";
     #id;
@@ -77,8 +77,9 @@ class Overview {
     /** @param {Production} production */
     #head(production) {
         return h("div", { class: "production-head" }, poster(production),
-            h("div", null, h("h1", null, production.title), h("p", { class: "line soft" }, saleBadge(production.sale),
-                runOf(production)), production.text ? h("p", { class: "production-text" }, production.text) : null),
+            h("div", null, h("h1", null, production.title), h("p", { class: "line" }, saleBadge(production.sale),
+                h("span", { class: "soft" }, runOf(production))),
+            production.text ? h("p", { class: "production-text" }, production.text) : null),
             h("div", { class: "actions" },
                 production.status === "draft"
                     && this.#button(t("publish"), { class: "primary" }, () => this.#setStatus("published", t("published"))),
@@ -91,7 +92,7 @@ class Overview {
         const when = formatLocal(localStartOf(date));
         return h("li", { class: "production-date" }, h("a", { href: staffUrl("events", date.event) }, when),
             h("span", null, saleBadge(date.sale)),
-            h("span", { class: "soft" }, takenOf(date)),
+            h("span", { class: "soft" }, date.sale.state !== "cancelled" && takenOf(date)),
             this.#button(t("change"), { "aria-label": t("change-date", { when }) }, () => changeDate(date)));
     }
 
@@ -115,7 +116,7 @@ class Overview {
     }
 
     /** Returns the buttons that take the production off sale. @param {Production} production */
-    #withdrawActions({ title, status, capacity, free, upcoming = [] }) {
+    #withdrawActions({ title, status, sale, has_orders: hasOrders, upcoming = [] }) {
         const id = this.#id, isDraft = status === "draft";
         const remove = async () => {
             const question = t("remove-question", { title });
@@ -128,9 +129,10 @@ class Overview {
         const cancel = () => cancelAfterConfirmation(t("cancel-run-question", { count: upcoming.length, title }),
             t("cancel-run"), "usher:cancel-production", { id });
         return h("div", { class: "actions" },
-            !isDraft && free === capacity && this.#button(t("unpublish"), {}, () => this.#setStatus("draft", t("unpublished"))),
+            !isDraft && !hasOrders && this.#button(t("unpublish"), {}, () => this.#setStatus("draft", t("unpublished"))),
             isDraft && this.#button(t("remove-production"), { class: "danger" }, remove),
-            !isDraft && upcoming.length > 0 && this.#button(t("cancel-run"), { class: "danger" }, cancel));
+            !isDraft && upcoming.length > 0 && sale.state !== "cancelled"
+                && this.#button(t("cancel-run"), { class: "danger" }, cancel));
     }
 }
 

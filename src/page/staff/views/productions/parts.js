@@ -13,7 +13,7 @@ import { useStyles, useWords } from "../../parts/assets.js";
  *   sale: Sale, chart: string, currency: string, time_zone: string, duration?: number, on_sale_at?: number, presale_at?: number,
  *   presale_code?: string, online_until?: number, dates_count: number, first_at?: number, last_at?: number, next_at?: number,
  *   price_from?: number, price_to?: number, price_list: string, free: number, capacity: number,
- *   upcoming?: string[] }} Production */
+ *   upcoming?: string[], has_orders?: boolean }} Production */
 /** @typedef {{ event: string, starts_at: number, utc_offset_ms: number, status: string, sale: Sale, free: number,
  *   capacity: number, attributes: Record<string, any> }} ProgrammeDate */
 
@@ -41,7 +41,7 @@ export const formatIn = (production, when, options) => formatTime(when, staffLoc
 /** Returns the first and last date of a production as text. @param {Production} production */
 export function runOf(production) {
     const days = [production.first_at, production.last_at].flatMap((when) => when === undefined ? []
-        : formatIn(production, when, { dateStyle: "medium" }));
+        : formatIn(production, when, { dateStyle: "medium" }).replaceAll(" ", "\u00a0"));
     return [...new Set(days)].join(" – ");
 }
 
