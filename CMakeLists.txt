@@ -317,7 +317,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/page/languages spec/page/programme spec/page/seat_choice
     spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
     spec/page/paying spec/page/plugin_page spec/page/plugin_parts
-    spec/page/price_form spec/page/proxy
+    spec/page/price_form spec/page/productions spec/page/proxy
     spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)

@@ -24,6 +24,7 @@ nav:
           - guides/guests.md
           - guides/mail.md
           - guides/self-service.md
+          - guides/season.md
           - guides/box-office.md
           - guides/tickets.md
           - guides/reports.md

@@ -173,7 +173,8 @@ export async function openForm(target) {
     let drawn = { categories: [] };
     plan.onPlan = (chosen) => { drawn = chosen; };
     await plan.updatePreview();
-    const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...drawn });
+    const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...drawn,
+        borrowed: target.copyOf !== undefined });
     plan.onPlan = (chosen) => prices.setChart(chosen);
     const form = new ProductionForm(target, initial, { plan, preview: pane.element, prices });
     return { title: form.title, element: form.element, unsaved: form.unsaved, close: pane.clear };
