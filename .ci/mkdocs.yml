@@ -32,6 +32,7 @@ nav:
       - Write policies:
           - guides/write-policy.md
           - guides/inspect-policy.md
+          - guides/debug-policy.md
           - guides/price-lists.md
           - guides/prices.md
           - guides/payments.md

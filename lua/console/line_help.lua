@@ -515,7 +515,7 @@ end
 
 -- Patterns for the text that precedes a path on the user's machine.
 local BEFORE_PATH = { "^%s*run%s+", "^%s*edit%s+", "^%s*backup%s+", "^%s*>%s*", "^%s*plugin%s+install%s+" }
-for verb in ("check deploy diff profile rehearse test"):gmatch "%a+" do
+for verb in ("check debug deploy diff profile rehearse test"):gmatch "%a+" do
     BEFORE_PATH[#BEFORE_PATH + 1] = "^%s*policy%s+" .. verb .. "%s+"
 end
 local BEFORE_PATH_IN_COMMAND = { "^.*%s@", "^.*%s>%s+" }

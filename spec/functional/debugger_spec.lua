@@ -89,6 +89,7 @@ describe("the debugger", function()
         assert_has(debug("", "book 2 eve A2"), "rejected: NOTFOUND", "ran no line")
         assert.is_nil(debug("", "book 1 eve A2"):find "last line before the rejection")
         assert_has(debug("stack\n", "--builtins", "cancel", order.order), "commands/")
+        assert_has(debug("", "--command", "events"), "Result: accepted")
     end)
 
     it("survives errors and endless loops in the policy and in expressions", function()
@@ -134,9 +135,11 @@ describe("the debugger", function()
     it("rejects unknown requests and bad options", function()
         for expected, cases in pairs {
             NOTFOUND = { { "debug", "99999" }, { "debug", "3.9" }, { "debug", "NOSUCHORDER" },
-                { "debug", "no/spec.lua" }, { "debug", "--as", "nobody", "book", "1", "eve", "A9" } },
+                { "debug", "no/spec.lua" }, { "debug", "--as", "nobody", "book", "1", "eve", "A9" },
+                { "debug", debugger.POLICY } },
             BADARG = { { "debug", "--number", "0", "x" }, { "debug", "5", "--filter", "x" }, { "debug", "--nothing" },
-                { "requests", "--since", "soon" }, { "requests", "--last" }, { "download", "log", "x", "1" } },
+                { "requests", "--since", "soon" }, { "requests", "--last" }, { "requests", "-w", "yaml" },
+                { "download", "log", "x", "1" } },
         } do
             for _, case in ipairs(cases) do
                 local status, _, err = c:run("policy", table.unpack(case))

@@ -9,6 +9,7 @@ local PAGES = {
     { "guides/command-line", 6, manual.CINEMA },
     { "guides/console", 4, manual.CINEMA },
     { "guides/custom-commands", 6, manual.CINEMA },
+    { "guides/debug-policy", 3, manual.CINEMA },
     { "guides/deploy-policy", 6, manual.CINEMA },
     { "guides/plugins", 8, manual.CINEMA },
     { "guides/write-plugin", 4, manual.CINEMA },

@@ -12,6 +12,8 @@ local function policy(most, price)
         :format(most, most, price)
 end
 
+local EVENTS = 150
+
 local PLUGIN = [[return plugin { name = "closed-seat", version = "1.0.0", rules = { rule { name = "thirteen",
     seat = function(_, _, seat) return seat.position % 13 ~= 0 end } } }]]
 
@@ -26,22 +28,29 @@ describe("the replay window", function()
 
     it("replays 10,000 requests to their original decisions", function()
         c = plugin_cluster.new {}
-        local random, responses = require("lua.usher.test.random").new(1), {}
+        local random, responses, sent = require("lua.usher.test.random").new(1), {}, {}
         c:must(1, "policy", "deploy", policy(4, 500))
-        c:must(1, "add-event", "1", '[{"row":"A","seats":900},{"row":"B","seats":900},{"row":"C","seats":900}]')
-        c:must(1, "add-event", "2", '[{"row":"A","seats":900},{"row":"B","seats":900},{"row":"C","seats":900}]')
+        c:must(1, "add-chart", "hall", '[{"row":"A","seats":30},{"row":"B","seats":30},{"row":"C","seats":30}]')
+        for event = 1, EVENTS do c:must(1, "add-event", tostring(event), "hall") end
+
+        --- Returns a random request. A repeated one might succeed without changing anything, and so not be recorded.
+        local function new_request()
+            local row, first = random:pick { "A", "B", "C" }, random:int(1, 28)
+            local words = { random:pick { "book", "hold" }, tostring(random:int(1, EVENTS)), "c" .. random:int(1, 12),
+                ("%s%d..%s%d"):format(row, first, row, first + random:pick { 0, 0, 0, 2 }) }
+            local key = ("%s %s %s%d"):format(words[2], words[3], row, first)
+            if sent[key] then return new_request() end
+            sent[key] = true
+            return words
+        end
 
         --- Sends 2,500 requests, 50 at a time so that log entries mix accepted and rejected ones. Half have an ID.
         local function send_requests()
             local client = c:connect(c:leader(), 60)
             for _ = 1, 50 do
                 for i = 1, 50 do
-                    local row, first = random:pick { "A", "B", "C" }, random:int(1, 897)
-                    local number = #responses + i
-                    local words = { random:pick { "book", "hold" }, random:pick { "1", "2" },
-                        "c" .. random:int(1, 1500),
-                        ("%s%d..%s%d"):format(row, first, row, first + random:pick { 0, 0, 0, 2 }),
-                        "--metadata", ('{"n":%d}'):format(number) }
+                    local words, number = new_request(), #responses + i
+                    table.move({ "--metadata", ('{"n":%d}'):format(number) }, 1, 2, #words + 1, words)
                     if number % 2 == 0 then table.move({ "--request", "r" .. number }, 1, 2, #words + 1, words) end
                     client:send(table.unpack(words))
                 end
@@ -74,13 +83,15 @@ describe("the replay window", function()
             local kind = row.rule or row.result
             counts[kind] = (counts[kind] or 0) + 1
         end
-        for _, kind in ipairs { "OK", "TAKEN", "max_per_customer", "thirteen" } do
+        for _, kind in ipairs { "OK", "TAKEN", "max_per_customer", "closed-seat/thirteen" } do
             assert.is_true((counts[kind] or 0) > 100, require("cjson").encode(counts))
         end
 
         -- A single session starts from the nearest snapshot, and steps into the plugin of that moment.
         local last_by_plugin
-        for _, row in ipairs(rows) do last_by_plugin = row.rule == "thirteen" and row.request or last_by_plugin end
+        for _, row in ipairs(rows) do
+            if row.rule == "closed-seat/thirteen" then last_by_plugin = row.request end
+        end
         out = select(2, process.run({ cluster.usher, "policy", "debug", last_by_plugin, "--at", c:addresses() },
             { input = "decision\nprint seat.position % 13\n" }))
         assert.matches("reproduces the recorded.*closed%-seat/plugin.lua:2.*seat.position %% 13 ~= 0.*\n0\n$", out)

@@ -23,6 +23,7 @@ local VARIABLE = {
     { "^requests%s+%d+", "requests <n>" },
     { "^same%s+%d+", "same <n>" },
     { "of the last %d+ requests, %d+", "of the last <n> requests, <n>" },
+    { "^%d+%.r?%d+(%s+<time>)", "<request>%1" },
     { "^term%s+%d+", "term <n>" },
     { "^commit_ms%s.*", "commit_ms <n>" },
     { "^latency_ms%s.*", "latency_ms <n>" },

@@ -111,7 +111,7 @@ timing on|off        show how long each line takes
 help NAME            show the help for a Lua function or class, such as show or tx:take
 history [N]          show the last lines
 set output FORMAT    choose table, json, lua or csv
-run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff PATH
+run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff|debug PATH
                      these use files on your machine]],
     lua = [[
 usher.hold { event = "1", customer = "ann", seats = { "A1" } }

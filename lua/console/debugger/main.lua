@@ -16,12 +16,13 @@ local USAGE = {
     debug = [[
 usage: usher policy debug REQUEST           a request from `usher policy requests`, or a log index
        usher policy debug ORDER             the request that created an order
-       usher policy debug [--as USER] COMMAND ARG...
+       usher policy debug [--as USER] [--command] COMMAND [ARG...]
                                             a new command, on a copy of the current state
        usher policy debug PATH [--filter PATTERN] [--number N]
                                             a request of the first failing test in a folder or a spec
        usher policy debug --dap             serve the Debug Adapter Protocol for an editor
 --builtins also steps through Usher's own Lua code. Options come before a COMMAND.
+--command marks a single word as a command instead of an order or a path.
 ]],
     requests = [[
 usage: usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N] [--replay]
@@ -32,7 +33,8 @@ Lists the last 50 requests that contain each TEXT. T is an age such as 15m, or a
 
 --- The type of each option's value.
 local OPTIONS = {
-    debug = { as = "string", filter = "string", number = "integer", builtins = "boolean", dap = "boolean" },
+    debug = { as = "string", filter = "string", number = "integer", builtins = "boolean", command = "boolean",
+        dap = "boolean" },
     requests = { since = "string", ["until"] = "string", last = "integer", rejected = "boolean", replay = "boolean" },
 }
 
@@ -82,12 +84,12 @@ local function open(options, debug_session)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
         exit(ok and 0 or report(problem))
     end
-    local word = not options[2] and options[1]
+    local word = not options[2] and not options.command and options[1]
     local is_spec = word and is_spec_path(word)
     if not is_spec and (options.filter or options.number) then
         text.fail("BADARG", "--filter and --number need the path of a policy's folder or of a spec")
     elseif options.as and word then
-        text.fail("BADARG", "--as needs a command with its arguments")
+        text.fail("BADARG", "--as applies only to a command", "add --command if the command has no arguments")
     end
     if is_spec then
         spec_target.run({ path = word, is_folder = native.absolute_path(word .. "/.") ~= nil, filter = options.filter,
@@ -118,7 +120,7 @@ local function launch(arguments, debug_session)
             "give a request, an order, a command line or the path of a spec")
     end
     open(split_command { arguments.target, as = arguments.as, filter = arguments.filter, number = arguments.number,
-        builtins = arguments.builtins }, debug_session)
+        builtins = arguments.builtins, command = arguments.command }, debug_session)
 end
 
 --- Runs a verb, and returns the exit status.

@@ -37,7 +37,7 @@
 ---@field reply fun(text: string)
 ---@field read_line fun(prompt: string): string?
 ---@field take_output fun(): file*
----@field print_table fun(rows_json: string, columns_json: string)
+---@field print_table fun(rows_json: string, columns_json: string): string?, string? Returns an error about -w.
 ---@field absolute_path fun(path: string): string? Returns nil if the file does not exist.
 ---@field on_terminal boolean
 

@@ -79,7 +79,8 @@ return function(options)
         replay_rows(downloaded, requests[1].index, rows)
         table.move({ "rule", "steps", "reproduced", "command" }, 1, 4, #columns, columns)
     end
-    native.print_table(json.encode(rows), json.encode(columns))
+    local bad_format, hint = native.print_table(json.encode(rows), json.encode(columns))
+    if bad_format then text.fail("BADARG", bad_format, hint) end
     local function note(message) io.stderr:write(message, "\n") end
     if count > #rows then note(("These are the last %d of %d requests; --last N lists more."):format(#rows, count)) end
     local oldest = count == 0 and downloaded:requests()()

@@ -27,6 +27,7 @@ end
 --- Runs the specs without their usual output. `subscribe` receives busted before the first test.
 local function run_specs(options, subscribe)
     package.preload["usher.debugger.output"] = function()
+        require "busted.languages.en" -- An output handler loads the texts of busted's own errors.
         return function()
             return { subscribe = function() subscribe(require "busted") end }
         end

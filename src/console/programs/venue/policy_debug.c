@@ -195,7 +195,9 @@ static int print_table(lua_State *L)
     struct render *r;
     struct error e = { 0 };
     if (render_new(debugger_of(L)->o->format, stdout, &r, &e) != 0) {
-        return luaL_error(L, "%s; %s", e.message, e.hint);
+        lua_pushstring(L, e.message);
+        lua_pushstring(L, e.hint);
+        return 2;
     }
     render_print(r, rows, columns);
     render_free(r);
