@@ -302,12 +302,20 @@ local function guest_list(tx, req)
         more and ("guest-list %s --limit %d --after %s"):format(event.id, limit, orders[#rows].id))
 end
 
---- Returns how much of an order's payments is for one event. If it has tickets for several, they are divided by price.
-local function paid_for(order, event, is_only_event)
-    if is_only_event or order.price == 0 then return order.price - order.balance end
+local COMP_SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
+
+--- Returns how much money an order has paid for one event, without comps. If it has tickets for several events, its
+--- payments are divided by price.
+local function paid_for(tx, order, event, is_only_event)
+    if order.price == 0 then return 0 end
+    local paid = order.price - order.balance
+    for _, entry in ipairs(tx:ledger(order)) do
+        if entry.method == "comp" then paid = paid - entry.amount * (COMP_SIGNS[entry.kind] or 0) end
+    end
+    if is_only_event then return math.max(paid, 0) end
     local price = 0
     for _, line in ipairs(order.lines) do price = price + (line.event == event.id and line.total or 0) end
-    return math.floor(price * (1 - order.balance / order.price) + 0.5)
+    return math.floor(price / order.price * math.max(paid, 0) + 0.5)
 end
 
 --- Implements `event-totals`, which adds up the tickets, check-ins and payments of up to 1,000 bookings.
@@ -320,7 +328,7 @@ local function event_totals(tx, req)
         local status = admission_status(tx, order, event)
         totals.bookings, totals.tickets = i, totals.tickets + status.places
         totals.admitted = totals.admitted + status.admitted
-        totals.paid = totals.paid + paid_for(order, event, #status.seats == #order.seats)
+        totals.paid = totals.paid + paid_for(tx, order, event, #status.seats == #order.seats)
     end
     if more or totals.bookings < #orders then totals.after = orders[totals.bookings].id end
     return totals
@@ -398,6 +406,7 @@ return {
     },
     command {
         name = "guest-list", group = "orders", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.3.0", response = "GuestList",
         summary = "List the orders of an event with names, balances and check-ins",
         example = "guest-list 1",
@@ -415,6 +424,7 @@ return {
     },
     command {
         name = "event-totals", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "door",
         since = "0.3.0", response = "EventTotals",
         summary = "Count the tickets, check-ins and payments of an event",
         example = "event-totals 1",

@@ -44,6 +44,7 @@ end
 
 return command {
     name = "agenda", group = "events", kind = "transaction", access = "client", read = "local",
+    staff_role = "door",
     since = "0.3.0", response = "Agenda",
     summary = "List events by their start time, with their seat counts",
     example = "agenda --from 2026-05-01 --limit 10",

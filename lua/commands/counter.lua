@@ -87,6 +87,7 @@ local OLD_NODE = "a node runs a version before 0.3.0"
 return {
     command {
         name = "sell", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "Order",
         summary = "Sell seats at the counter",
         example = "sell 1 ann A1 A2 --method cash --name Ann",
@@ -120,6 +121,7 @@ return {
     },
     command {
         name = "collect", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "Order",
         summary = "Record that a customer has paid what is due",
         example = "collect 7H2K 2500 --method cash",
@@ -138,6 +140,7 @@ return {
     },
     command {
         name = "set-contact", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "Order",
         summary = "Correct the name, email address or phone number of an order",
         example = "set-contact 7H2K --name Anne",

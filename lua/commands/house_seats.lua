@@ -32,11 +32,11 @@ local function keep(tx, req)
         deny { code = "BADARG", message = "house seats need a release time",
             hint = "add --release, such as --release 2h, or use block for seats that stay off sale" }
     end
-    local labels, response = labels_of(req), { dates = 0, seats = 0, skipped = json.list() }
+    local labels, response = labels_of(req), { dates = 0, count = 0, skipped = json.list() }
     for _, event in ipairs(run_of(tx, req)) do
         if event.starts_at and event.starts_at - req.release > tx.now and not event.attributes.cancelled then
             local skipped = house_seats().keep(tx, event, labels, req.release)
-            response.dates, response.seats = response.dates + 1, response.seats + #labels - #skipped
+            response.dates, response.count = response.dates + 1, response.count + #labels - #skipped
             if #skipped > 0 then table.insert(response.skipped, { event = event.id, seats = json.list(skipped) }) end
         end
     end
@@ -49,11 +49,11 @@ end
 
 --- Implements `release-house-seats`, which puts house seats on sale before their release time.
 local function release(tx, req)
-    local chosen, response = {}, { dates = 0, seats = 0, skipped = json.list() }
+    local chosen, response = {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels_of(req)) do chosen[label] = true end
     for _, event in ipairs(run_of(tx, req)) do
         local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)
-        response.dates, response.seats = response.dates + math.min(count, 1), response.seats + count
+        response.dates, response.count = response.dates + math.min(count, 1), response.count + count
     end
     return response
 end
@@ -74,6 +74,7 @@ local ONE_DATE = { "one-date", "bool", help = "only this event, not the other da
 return {
     command {
         name = "keep-house-seats", group = "events", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "HouseSeatsChanged",
         summary = "Keep seats off sale for a whole run, until shortly before each date",
         example = "keep-house-seats 1 A1 A2 --release 2h",
@@ -96,6 +97,7 @@ return {
     },
     command {
         name = "release-house-seats", group = "events", kind = "transaction", access = "operator",
+        staff_role = "cashier",
         since = "0.3.0", response = "HouseSeatsChanged",
         summary = "Put the house seats of a whole run on sale now",
         example = "release-house-seats 1 A1 A2",
@@ -112,6 +114,7 @@ return {
     },
     command {
         name = "house-seats", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "cashier",
         since = "0.3.0", response = "HouseSeat[]",
         summary = "List the house seats of an event",
         example = "house-seats 1",

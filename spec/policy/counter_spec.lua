@@ -151,13 +151,14 @@ describe("guest-list and event-totals", function()
         h:play [[sell 1 ann A1 A2 2:A1 --method cash --name Ann
             book 1 bob A3 --unpaid --metadata '{"name":"Bob"}'
             hold 1 cy A4
+            sell 1 di A5 --method comp
             admit $ann 1:A1]]
-        h:grants("event-totals 1", { bookings = 2, tickets = 3, admitted = 1, paid = 2000 })
+        h:grants("event-totals 1", { bookings = 3, tickets = 4, admitted = 1, paid = 2000 })
         local page = h:grants "guest-list 1 --limit 2"
         assert.same({ "Ann", 2, 1, h.now }, { page[1].name, page[1].places, page[1].admitted, page[1].admitted_at })
         assert.same({ "Bob", 1000 }, { page[2].name, page[2].balance })
         local rest = h:grants(page[3].next)
-        assert.same({ 1, "held" }, { #rest, rest[1].status })
+        assert.same({ 2, "held" }, { #rest, rest[1].status })
         assert.same({ page[2] }, h:grants "guest-list 1 $bob")
     end)
 end)

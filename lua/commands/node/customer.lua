@@ -76,6 +76,7 @@ end
 
 return command {
     name = "customer", kind = "node", group = "orders", access = "operator",
+    staff_role = "cashier",
     since = "0.3.0", response = "Person",
     summary = "Show all orders of the person who made an order",
     example = "customer 7H2K",

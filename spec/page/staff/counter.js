@@ -39,7 +39,7 @@ exports.sells = async (tools) => {
 
     // A cancellation cannot be undone, so it needs confirmation. Dismissing the dialog must leave the order unchanged.
     await page.getByRole("dialog").getByRole("button", { name: "Keep order" }).click();
-    const [order] = (await command("orders", { event: id })).filter((one) => one.metadata?.name.startsWith("Ina"));
+    const [order] = (await command("orders", { event: id })).filter((one) => one.contact?.name.startsWith("Ina"));
     assert.deepEqual([order.status, order.seats.map((one) => one.seat)], ["booked", ["B1", "A1"]]);
     await page.getByRole("button", { name: "Cancel 2 seats" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Cancel 2 seats" }).click();

@@ -43,7 +43,7 @@ exports.scans = async (tools) => {
     const event = await show("The Tempest"), other = await show("Othello", 30);
     const book = (values) => command("book", { event, customer: "ann", metadata: { name: "Ann Baker" }, ...values });
     const { order } = await book({ seats: ["C1", "C2", "C3"] }), tomorrow = await book({ event: other, seats: ["C1"] });
-    const held = await command("hold", { event, customer: "bob", seats: ["D1"] });
+    const held = await command("hold", { event, customer: "bob", seats: ["D1", "D2"] });
     const page = await startCheckIn(visit, event, "north", 0);
     /** @param {string} text @param {string} word */
     async function scan(text, word) {
@@ -59,7 +59,7 @@ exports.scans = async (tools) => {
     await command("reissue", { order });
     await scan(second, "Void ticket");
     await scan((await codesOf(tomorrow.order))[0], "Wrong event");
-    await scan(held.order, "Not paid");
+    await scan(held.order, "Collect €60.00");
     await scan("https://theatre.example/orders/N0SUCHT1CKET0", "Ticket not found");
     await scan((await codesOf((await book({ seats: ["C5"], unpaid: true })).order))[0], "Collect €30.00");
     if (process.env.SCREENSHOT) await page.screenshot({ path: process.env.SCREENSHOT });
@@ -69,8 +69,8 @@ exports.scans = async (tools) => {
     await scan(`${urls[0]}/orders/${party.order}`, "Not a ticket");
     await page.getByRole("link", { name: "Admit without tickets" }).click();
     await page.getByRole("heading", { name: "Admit 2" }).waitFor();
-    await page.getByRole("button", { name: "B2: admitted" }).click(); // This guest has not arrived yet.
-    await page.getByRole("button", { name: "B2: not admitted" }).waitFor();
+    await page.getByRole("button", { name: "Row B, seat 2: admitted" }).click(); // This guest has not arrived yet.
+    await page.getByRole("button", { name: "Row B, seat 2: not admitted" }).waitFor();
     await page.locator("#ticket").focus();
     await scan("B1", "Already checked in");
     await page.getByRole("button", { name: "Admit B2" }).click();
@@ -91,7 +91,7 @@ exports.finds = async (tools) => {
         await page.keyboard.press("Enter");
         await page.getByRole("row", { name: order }).getByRole("link", { name: mark }).waitFor();
         await page.getByRole("searchbox").fill("");
-        await page.locator("[aria-live]").first().evaluate((element) => element.replaceChildren());
+        await page.locator("#results").evaluate((element) => element.replaceChildren());
     }
     await page.goto(page.url().replace(/orders.*/, `orders/${order}`));
     await page.getByRole("heading", { name: mark }).waitFor();

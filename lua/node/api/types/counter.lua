@@ -50,7 +50,7 @@ object("EventTotals", "The sums over an event's bookings.", {
     { "bookings", "integer", "The number of booked orders." },
     { "tickets", "integer", "The number of their tickets for the event." },
     { "admitted", "integer", "The number of those that are checked in." },
-    { "paid", "money", "What has been paid for those tickets and their charges." },
+    { "paid", "money", "What has been paid for those tickets and their charges, without comps." },
     { "after?", "string", "Present if the sums are incomplete. Pass it as `--after`, and add the next response." },
     INDEX,
 })
@@ -63,7 +63,7 @@ object("HouseSeat", "A seat that is blocked until shortly before its event.", {
 
 object("HouseSeatsChanged", "The result of keeping or releasing house seats.", {
     { "dates?", "integer", "The number of events that the command applied to." },
-    { "seats?", "integer", "The number of seats that were kept or released, over all of them." },
+    { "count?", "integer", "The number of seats that were kept or released, over all of them." },
     { "skipped?", "SkippedSeats[]", "The seats that could not be kept." },
     { "already?", "boolean", "True in the response to a repeated request, which has none of the other fields." },
     INDEX,

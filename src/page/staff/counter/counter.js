@@ -1,42 +1,57 @@
-/* The box office view of one event. Staff sell, hold and block available seats here, and manage existing orders. The seat map is
- * on one side, and a panel with the actions for the selected seats is on the other. */
+/* The box office view of one event. Staff sell, reserve and block available seats here, and manage existing orders. The seat map
+ * is on one side, and a panel with the actions for the selected seats is on the other. */
 import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { createSeatMap } from "../../shared/seat_map.js";
+import { seatName } from "../../shared/seat_names.js";
 import { runCommand, fetchEvent, orderAt } from "../data/ask.js";
+import { hasTicketCodes } from "../data/code.js";
 import { fetchLayout } from "../data/layout.js";
 import { titleOf } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
 import { countsLine, eventHeader } from "../parts/event_bar.js";
 import { staffUrl, poll } from "../parts/go.js";
-import { movePanel, swapPanel } from "./move_panel.js";
-import { orderPanel, seatsOf } from "./order_panel.js";
 import { errorBox } from "../parts/problem.js";
-import { blockedPanel, salePanel, startPanel } from "./sale_panel.js";
+import { blockedPanel, housePanel } from "./blocked_panel.js";
+import { detailsPanel } from "./details_panel.js";
+import { datesPanel, movePanel, swapPanel } from "./move_panel.js";
+import { chosenPlaces, orderPanel, seatsOf } from "./order_panel.js";
+import { loadQuestions } from "./questions.js";
+import { newDraft, salePanel } from "./sale_panel.js";
+import { startPanel } from "./start_panel.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 /** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../data/ask.js").Place} Place */
 /** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
-/** The task that the side panel shows. `places` maps each standing area to the number of places selected in it.
- * @typedef {{ kind: "start" } | { kind: "sale", seats: string[], places: Map<string, number> }
- *   | { kind: "blocked", seats: string[] } | { kind: "order", order: Order, seats: string[], todo?: string }
- *   | { kind: "move", order: Order, seats: string[], to: string[] }
+/** The task that the side panel shows. In a sale, `places` maps each standing area to the number of places selected in it, and
+ * `unblock` is set if it includes blocked seats. `override` is a manager's reason for skipping the rules.
+ * @typedef {{ kind: "start", note?: import("../../shared/dom.js").Child }
+ *   | { kind: "sale", seats: string[], places: Map<string, number>, unblock?: true, override?: string }
+ *   | { kind: "blocked", seats: string[] } | { kind: "house", seats: string[] }
+ *   | { kind: "order", order: Order, seats: string[], todo?: string } | { kind: "details", order: Order }
+ *   | { kind: "dates", order: Order, seats: string[], places: Place[] }
+ *   | { kind: "move", order: Order, places: Place[], to: string[], from?: Event, override?: string }
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
-/** The interface through which the panels read and update the view.
- * @typedef {{ event: Event, prices: any, set(task: Task): void, task(): Task, refresh(): Promise<void>,
- *   announce(text: string): void, categoryOf(label: string): string }} Desk */
+/** What the view knows about its event. `hasLedger` is false while a node runs a version that cannot record payments.
+ * @typedef {{ event: Event, prices: any, questions: import("./questions.js").Questions|null, hasLedger: boolean }} Facts */
+/** The interface through which the panels read and update the view. `showOrder` announces `text`, and displays `todo` as an
+ * instruction for staff, such as a refund to pay.
+ * @typedef {Facts & { draft: import("./sale_panel.js").Draft, set(task: Task): void, task(): Task, refresh(): Promise<void>,
+ *   showOrder(order: Order, text?: string, todo?: string): Promise<void>, announce(text: string): void,
+ *   categoryOf(label: string): string, nameOf(label: string): string }} Desk */
 
-const STATE_LABELS = /** @type {Record<string, string>} */ ({ free: "available", held: "held", booked: "sold",
-    blocked: "blocked" });
+const t = useWords("counter");
+useStyles("counter");
 
 /** Returns a seat's accessible name and tooltip, such as "C4, Stalls, sold". @param {MapSeat} seat */
 function describe(seat) {
-    const marks = [seat.accessible && "wheelchair space", seat.companion && "companion seat",
-        seat.restricted && "restricted view"];
+    const marks = [seat.accessible && t("accessible"), seat.companion && t("companion"), seat.restricted && t("restricted")];
     const section = seat.row.section.replaceAll("_", " "), category = seat.category.replaceAll("_", " ");
     return [seat.label, section !== "main" && section, category !== "default"
         && category.toLowerCase() !== section.toLowerCase() && category,
-        ...marks, STATE_LABELS[seat.state] ?? seat.state].filter(Boolean).join(", ");
+        ...marks, t(`count-${seat.state === "booked" ? "sold" : seat.state}`)].filter(Boolean).join(", ");
 }
 
 /** Returns a copy of a list with an item added, or removed if it was already there.
@@ -49,7 +64,7 @@ function taskAfterClick(task, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
         const to = toggle(task.to, label);
-        return { ...task, to: to.slice(-task.seats.length) };
+        return { ...task, to: to.slice(Math.max(0, to.length - task.places.filter((place) => !place.count).length)) };
     }
     if (state === "free") {
         const before = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
@@ -72,17 +87,25 @@ function panelOf(desk, task) {
     switch (task.kind) {
         case "sale": return salePanel(desk, task);
         case "blocked": return blockedPanel(desk, task);
+        case "house": return housePanel(desk, task);
+        case "details": return detailsPanel(desk, task);
+        case "dates": return datesPanel(desk, task);
         case "order": return orderPanel(desk, task);
         case "move": return movePanel(desk, task);
         case "swap": return swapPanel(desk, task);
-        default: return startPanel(desk);
+        default: return startPanel(desk, task);
     }
 }
 
-/** Returns the labels of the seats that the map highlights for a task. @param {Task} task */
-function highlightedSeats(task) {
-    if (task.kind === "move" || task.kind === "swap") return [...task.seats, ...task.to];
-    return task.kind === "start" ? [] : task.seats;
+/** Returns the labels of the seats that the map highlights for a task. @param {Task} task @param {string} event */
+function highlightedSeats(task, event) {
+    switch (task.kind) {
+        case "start": return [];
+        case "details": return seatsOf(task.order, event);
+        case "move": return [...task.from ? [] : task.places.map((place) => place.seat), ...task.to];
+        case "swap": return [...task.seats, ...task.to];
+        default: return task.seats;
+    }
 }
 
 /** Opens the order whose ID is in the URL, next to the seat map of its event.
@@ -95,28 +118,47 @@ export async function openOrder(context) {
 
 /** @typedef {ReturnType<typeof createSeatMap>} SeatMap */
 
+/** Scrolls to the top of the panel. On narrow screens, it is below the map. @param {HTMLElement} panel */
+function revealPanel(panel) {
+    panel.scrollTop = 0;
+    if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ block: "start" });
+}
+
 /** Creates the object that holds the current task and keeps the map, the panel and the counts in step with it.
- * @param {Event} event @param {any} prices @param {SeatMap} map @param {HTMLElement} panel
- * @param {ReturnType<typeof countsLine>} counts @returns {Desk} */
-function createDesk(event, prices, map, panel, counts) {
+ * @param {Facts} facts @param {SeatMap} map @param {HTMLElement} panel @param {ReturnType<typeof countsLine>} counts
+ * @returns {Desk} */
+function createDesk(facts, map, panel, counts) {
+    const { event } = facts;
     /** @type {Task} */
     let task = { kind: "start" };
     /** @type {Desk} */
     const desk = {
-        event, prices, task: () => task, announce: announce,
+        ...facts, draft: newDraft(), task: () => task, announce,
         categoryOf: (label) => map.seats.get(label)?.category ?? "default",
+        nameOf(label) {
+            const seat = map.seats.get(label);
+            return seat ? seatName({ ...seat, section: seat.row.section, row: seat.row.name }) : label;
+        },
+        async showOrder(order, text, todo) {
+            desk.set({ kind: "order", order, seats: seatsOf(order, event.event), todo });
+            revealPanel(panel);
+            if (!text) return;
+            announce(todo ? `${text} ${todo}` : text);
+            await desk.refresh();
+        },
         async refresh() {
             Object.assign(event, await fetchEvent(event.event));
             counts.update(event);
             for (const area of event.areas ?? []) {
-                map.setAreaCaption(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
+                map.setAreaCaption(area.area, t("area-free", { free: Math.max(area.free, 0), capacity: area.capacity }));
             }
         },
         set(next) {
-            const hadFocus = panel.contains(document.activeElement);
+            // A button that is disabled while its action runs has already lost the focus to the body.
+            const hadFocus = panel.contains(document.activeElement) || document.activeElement === document.body;
             const focusedId = next.kind === task.kind && document.activeElement?.id;
             task = next;
-            map.select(highlightedSeats(task));
+            map.select(highlightedSeats(task, event.event));
             fill(panel, panelOf(desk, task));
             // The focused element was just replaced. If it has no successor, focus the panel so that Tab continues there.
             if (hadFocus) ((focusedId && document.getElementById(focusedId)) || panel).focus({ preventScroll: true });
@@ -129,7 +171,7 @@ function createDesk(event, prices, map, panel, counts) {
  * @param {Desk} desk @param {HTMLElement} panel @param {MapSeat} seat */
 async function selectSeat(desk, panel, seat) {
     if (desk.task().kind === "move" && seat.state !== "free") {
-        announce(`${seat.label} is not available`);
+        announce(t("not-available", { seats: seat.label }));
         return;
     }
     const next = taskAfterClick(desk.task(), seat);
@@ -141,11 +183,10 @@ async function selectSeat(desk, panel, seat) {
         const order = await orderAt(desk.event.event, seat.label), task = desk.task();
         if (!order) return;
         if (task.kind === "swap") desk.set({ ...task, other: order, to: [seat.label] });
-        else desk.set({ kind: "order", order, seats: seatsOf(order, desk.event.event) });
-        // On narrow screens, the panel is below the map.
-        if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ behavior: "smooth", block: "start" });
+        else await desk.showOrder(order);
     } catch (error) {
         fill(panel, errorBox(error));
+        revealPanel(panel);
     }
 }
 
@@ -165,7 +206,7 @@ function dropTakenSeats(desk, panel, changes) {
     if (lost.length === 0) return;
     const seats = task.seats.filter((label) => !lost.includes(label));
     desk.set(seats.length + task.places.size > 0 ? { ...task, seats } : { kind: "start" });
-    panel.prepend(h("p", { class: "note", role: "status" }, `No longer available: ${lost.join(", ")}.`));
+    panel.prepend(h("p", { class: "note", role: "status" }, t("no-longer-available", { seats: lost.join(", ") })));
 }
 
 /** Abandons the current task when Escape is pressed, unless a dialog is open. @param {Desk} desk @param {KeyboardEvent} event */
@@ -175,35 +216,49 @@ function resetOnEscape(desk, event) {
     desk.set({ kind: "start" });
 }
 
-/** Opens the view of an event. If the query has `order`, that order is shown in the panel.
+/** Starts the exchange that the URL describes. The same seats are preselected if they are available at this date too.
+ * @param {Desk} desk @param {URLSearchParams} query @param {(label: string) => boolean} isFree */
+async function startExchange(desk, query, isFree) {
+    const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),
+        fetchEvent(query.get("from") ?? "")]);
+    const places = chosenPlaces(order, from.event, query.get("seats")?.split(",").filter(Boolean) ?? []);
+    const same = places.filter((place) => !place.count).map((place) => place.seat);
+    if (places.length === 0) await desk.showOrder(order);
+    else desk.set({ kind: "move", order, places, from, to: same.every(isFree) ? same : [] });
+}
+
+/** Opens the view of an event. If the query has `order`, that order is shown in the panel. If it has `exchange`, the tickets of
+ * that order are exchanged to this event.
  * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
     const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
-    const [layout, seats, prices] = await Promise.all([fetchLayout(event.chart), request("GET", `${path}/seats`),
-        runCommand("prices", { event: id }).catch(() => null)]);
+    const [layout, seats, prices, questions, hasLedger] = await Promise.all([fetchLayout(event.chart),
+        request("GET", `${path}/seats`), runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
+        loadQuestions(id), hasTicketCodes()]);
     const counts = countsLine(event);
-    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "Selection" });
-    const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seat map for ${titleOf(event)}`,
+    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": t("selection") });
+    const map = createSeatMap({ layout, taken: seats.taken, describe, name: t("map-of", { title: titleOf(event) }),
         canSelect: () => true, onSelect: (seat) => { selectSeat(desk, panel, seat); },
         onArea: ({ area }) => { addStandingPlace(desk, area); } });
-    const desk = createDesk(event, prices, map, panel, counts);
+    const desk = createDesk({ event, prices, questions, hasLedger }, map, panel, counts);
     const stream = follow(path, seats.index, {
         changed(changes) {
             map.update(Object.fromEntries(changes.filter((one) => one.seat).map((one) => [one.seat, one.status])));
             dropTakenSeats(desk, panel, changes);
         },
         replaced(all) { map.replace(all.taken); },
-        removed() { fill(panel, h("p", { class: "note bad" }, "This event was removed.")); },
+        removed() { fill(panel, h("p", { class: "note bad" }, t("event-removed"))); },
     });
 
     desk.set({ kind: "start" });
     await desk.refresh();
-    const orderId = query.get("order");
-    if (orderId) {
-        const order = await runCommand("order", { order: orderId });
-        desk.set({ kind: "order", order, seats: seatsOf(order, id) });
-        map.show(seatsOf(order, id));
+    try {
+        if (query.has("exchange")) await startExchange(desk, query, (label) => map.seats.has(label) && !seats.taken[label]);
+        else if (query.has("order")) await desk.showOrder(await runCommand("order", { order: query.get("order") }));
+    } catch (error) {
+        desk.set({ kind: "start", note: errorBox(error) });
     }
+    if (desk.task().kind !== "start") map.show(highlightedSeats(desk.task(), id));
     const stopPolling = poll(2000, desk.refresh);
     return {
         title: titleOf(event), wide: true,

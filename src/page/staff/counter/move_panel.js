@@ -1,67 +1,138 @@
-/* The panels for moving an order's seats and for swapping a seat with another order. A dry run shows the price difference, or the
- * rule that forbids the change, before staff confirm it. */
+/* The panels that change an order's seats: a move, an exchange to another date, and a swap with another order. A dry run shows
+ * the price difference, or the rule that forbids the change, before staff confirm it. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { runCommand, dryRun } from "../data/ask.js";
-import { nameOf, plural } from "../data/words.js";
+import { countOf, dateAndTime, nameOf, placeNames, startOf, titleOf } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { totals } from "../parts/event_bar.js";
+import { eventPages } from "../parts/event_pages.js";
+import { navigate, staffUrl } from "../parts/go.js";
 import { runAction, errorBox } from "../parts/problem.js";
+import { methodChoice, usualMethod } from "./fields.js";
+import { placeArgument } from "./order_panel.js";
+import { overrideButton, overrideNote } from "./quote.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
 /** @typedef {import("./counter.js").Task} Task */
 /** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../data/ask.js").Event} Event */
 
-/** Returns a sentence that describes how an order's price changes.
- * @param {Order} before @param {Order} after */
+const t = useWords("counter");
+
+const LATE_EXCHANGE_MS = 3 * 3600000; // A date that has just started is still offered.
+
+/** Returns a sentence that describes how an order's price changes. @param {Order} before @param {Order} after */
 function priceChange(before, after) {
     const increase = after.price - before.price;
-    if (increase === 0) return "The price stays the same.";
-    return increase > 0 ? `The price increases by ${money(increase, after.currency)}.`
-        : `The price decreases by ${money(-increase, after.currency)}.`;
+    return t(increase === 0 ? "price-same" : increase > 0 ? "price-up" : "price-down",
+        { amount: money(Math.abs(increase), after.currency) });
 }
 
-/** Builds the panel for a move or a swap. Once all seats are chosen (`ready`), it sends the command as a dry run and enables the
- * button if that succeeds.
- * @param {Desk} desk @param {{ title: string, instruction: string, verb: string, ready: boolean, order: Order,
- *   seats: string[], command: string, request: () => Record<string, any>, announcement: string }} options */
-function exchange(desk, options) {
-    const quote = h("div", { "aria-live": "polite" }), errorSlot = h("div");
+/** Returns what staff must collect or refund for a move, with the choice of the method. `choose` receives that method, or
+ * undefined if the difference stays open.
+ * @param {Order} before @param {Order} after @param {(method: string|undefined) => void} choose */
+function settlement(before, after, choose) {
+    const due = (after.balance ?? 0) - (before.balance ?? 0), owed = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
+    if (after.status !== "booked" || due <= 0 && owed <= 0) {
+        return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
+    }
+    // By default, a refund goes back to the original payment, which a payment provider's plugin refunds automatically.
+    const usual = due > 0 ? usualMethod() : "open", amount = money(Math.max(due, owed), after.currency);
+    const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
+    select(usual);
+    return [h("p", { class: "difference-due" }, t(due > 0 ? "collect" : "refund", { amount })),
+        methodChoice(t("payment"), [["cash", t("method-cash")], ["card", t("method-card")],
+            ["open", t(due > 0 ? "method-later" : "method-original")]], usual, select)];
+}
+
+/** Builds the panel for a move or a swap. Once all seats are chosen, `request` is set. It is then sent as a dry run, and the
+ * button is enabled if that succeeds.
+ * @param {Desk} desk @param {{ title: string, lines: import("../../shared/dom.js").Child[], verb: string, order: Order,
+ *   command: "move"|"swap", request: Record<string, any>|null, done: string, back: () => void,
+ *   override?: (reason: string) => void }} options */
+function changePanel(desk, { order, command, request, override, ...options }) {
+    const quote = h("div", { class: "stack", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
     const button = h("button", { class: "primary large", id: "do", disabled: true }, options.verb);
     const orderOf = (/** @type {any} */ response) => response.orders ? response.orders[0] : response;
-    if (options.ready) {
-        dryRun(options.command, options.request()).then((response) => {
-            fill(quote, h("p", null, priceChange(options.order, orderOf(response))));
+    /** @type {{ method?: string, price?: number }} */
+    let payment = {};
+    if (request) {
+        dryRun(command, request).then((response) => {
+            const after = orderOf(response);
+            fill(quote, h("p", null, priceChange(order, after)), command === "move" && settlement(order, after, (method) => {
+                payment = method ? { method, price: after.price } : {};
+            }));
             button.disabled = false;
-        }, (error) => fill(quote, errorBox(error)));
+        }, (error) => fill(errorSlot, errorBox(error, override && overrideButton(error, override))));
     }
     button.onclick = () => runAction(button, errorSlot, async () => {
-        const order = orderOf(await runCommand(options.command, options.request()));
-        const { event } = desk.event;
-        desk.set({ kind: "order", order, seats: order.seats.filter((/** @type {any} */ place) => place.event === event
-            && !place.count)
-            .map((/** @type {any} */ place) => place.seat) });
-        desk.announce(options.announcement);
+        const after = orderOf(await runCommand(command, { ...request, ...payment }));
+        if (location.search) history.replaceState(null, "", `${location.pathname}?order=${encodeURIComponent(order.order)}`);
+        await desk.showOrder(after, options.done);
     });
-    return h("div", { class: "stack" }, h("h2", null, options.title), h("p", null, options.instruction), quote, errorSlot, button,
-        h("button", { id: "back", onclick: () => desk.set({ kind: "order", order: options.order, seats: options.seats }) },
-            "Back"));
+    return h("div", { class: "stack" }, h("div", { class: "apart" }, h("h2", null, options.title),
+        h("button", { class: "quiet", id: "back", onclick: options.back }, t("back"))), options.lines,
+    h("div", { class: "foot stack" }, errorSlot, quote, button));
 }
 
-/** @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
+/** Returns the panel that moves places to other seats of this event. If `task.from` is set, they come from that other date.
+ * @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
 export function movePanel(desk, task) {
-    const { order, seats, to } = task, missing = seats.length - to.length;
-    return exchange(desk, { title: `Move ${plural(seats.length, "seat")}`, command: "move", verb: "Move", order, seats,
-        ready: missing === 0,
-        instruction: missing > 0 ? `Choose ${plural(missing, "available seat")} for ${seats.join(", ")}.`
-            : `${seats.join(", ")} → ${to.join(", ")}`,
-        request: () => ({ order: order.order, seats: seats.flatMap((seat, i) => [seat, to[i]]) }),
-            announcement: `Moved to ${to.join(", ")}` });
+    const { order, places, to, from } = task, { event } = desk.event;
+    const seats = places.filter((place) => !place.count), missing = seats.length - to.length;
+    const targets = places.map((place) => place.count ? place : { seat: to[seats.indexOf(place)] });
+    const request = missing > 0 ? null : { order: order.order, override: task.override,
+        seats: places.flatMap((place, i) => [placeArgument(place.event, place), placeArgument(event, targets[i])]) };
+    const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
+    return changePanel(desk, { order, command: "move", request, done: t("moved"), verb: t(from ? "exchange-verb" : "move-verb"),
+        title: t(from ? "exchange-seats" : "move-seats", { count: countOf(places) }),
+        lines: [h("p", null, h("strong", null, h("bdi", null, nameOf(order))), h("span", { class: "below soft" },
+            t("moving-from", { seats: source }))),
+        h("p", { class: "places" }, to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)))),
+        missing > 0 && h("p", null, t("choose-more", { count: missing })), overrideNote(task.override)],
+        override: task.override ? undefined : (override) => desk.set({ ...task, override }),
+        back: () => from ? navigate(`${staffUrl("events", from.event)}?order=${encodeURIComponent(order.order)}`)
+            : desk.showOrder(order) });
 }
 
 /** @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
 export function swapPanel(desk, task) {
-    const { order, seats, other, to } = task;
-    return exchange(desk, { title: `Swap ${seats[0]}`, command: "swap", verb: "Swap", order, seats, ready: other !== null,
-        instruction: other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : "Click the seat to swap with.",
-        request: () => ({ order: order.order, seat: seats[0], other: other?.order, other_seat: to[0] }),
-            announcement: `Swapped with ${to[0]}` });
+    const { order, seats, other, to } = task, { event } = desk.event;
+    return changePanel(desk, { title: t("swap-seat", { seat: seats[0] }), command: "swap", verb: t("swap-verb"), order,
+        lines: [h("p", null, other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : t("swap-help"))],
+        request: other && { order: order.order, seat: `${event}:${seats[0]}`, other: other.order,
+            other_seat: `${event}:${to[0]}` },
+        done: t("moved"), back: () => desk.showOrder(order) });
+}
+
+/** Returns the panel that lists the dates to which tickets can be exchanged. Each links to the counter of that date.
+ * @param {Desk} desk @param {Extract<Task, { kind: "dates" }>} task */
+export function datesPanel(desk, { order, seats, places }) {
+    const { event, currency } = desk.event, list = h("ul", { class: "dates" }), body = h("div", { class: "stack" });
+    const query = new URLSearchParams({ exchange: order.order, from: event, seats: seats.join(",") });
+    /** @param {Event} other */
+    const item = (other) => h("li", null, h("a", { href: `${staffUrl("events", other.event)}?${query}` },
+        h("strong", null, dateAndTime(startOf(other)) || titleOf(other)),
+        h("small", null, t("available", { count: totals(other).free })),
+        titleOf(other) !== titleOf(desk.event) && h("bdi", { class: "small" }, titleOf(other))));
+    const pages = eventPages({ limit: 12, searchLabel: t("exchange-search"),
+        filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : { like: event } }),
+        draw(events) {
+            const offered = events.filter((one) => one.event !== event && one.status === "open"
+                && (one.currency ?? currency) === currency);
+            fill(list, offered.length > 0 ? offered.map(item) : h("li", { class: "soft" }, t("exchange-none")));
+        } });
+    async function load() {
+        const [status] = await runCommand("admissions", { event, order: order.order });
+        const used = status.seats.some((/** @type {any} */ one) => one.admitted > 0
+            && places.some(({ seat }) => seat === one.seat));
+        if (!used) await pages.load();
+        fill(body, used ? h("p", { class: "note", role: "alert" }, t("exchange-used")) : [list, pages.more, pages.search]);
+    }
+    load().catch((error) => fill(body, errorBox(error)));
+    return h("div", { class: "stack" }, h("div", { class: "apart" },
+        h("h2", null, t("exchange-seats", { count: countOf(places) })),
+        h("button", { class: "quiet", id: "back", onclick: () => desk.showOrder(order) }, t("back"))),
+    h("p", { class: "soft" }, t("exchange-help")), body);
 }

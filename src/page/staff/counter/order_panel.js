@@ -2,66 +2,70 @@
  * seats by selecting them on the map. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { runCommand, fetchEvent } from "../data/ask.js";
-import { countOf, emailOf, nameOf, placeName, placesOf, plural, shortTime, STATUS, titleOf } from "../data/words.js";
+import { can } from "../data/access.js";
+import { runCommand, fetchEvents } from "../data/ask.js";
+import { contactOf, countOf, dateAndTime, nameOf, placeName, placesOf, shortTime, startOf, statusName,
+    titleOf } from "../data/words.js";
 import { answerList } from "../parts/answers.js";
+import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
-import { runAction, confirmDialog } from "../parts/problem.js";
+import { confirmDialog } from "../parts/problem.js";
+import { actionButton } from "./fields.js";
 import { paymentPanel } from "./payment_panel.js";
-import { priceLines } from "./sale_panel.js";
+import { priceLines } from "./quote.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../data/ask.js").Place} Place */
 /** @typedef {import("./counter.js").Desk} Desk */
-/** @typedef {import("./counter.js").Task} Task */
+/** @typedef {Extract<import("./counter.js").Task, { kind: "order" }>} OrderTask */
+
+const t = useWords("counter");
 
 /** @param {Order} order */
-export function orderHeader(order) {
-    const mail = emailOf(order), until = order.status === "held" && order.expires_at
-        ? ` until ${shortTime(order.expires_at)}` : "";
+const isLive = (order) => order.status === "held" || order.status === "booked";
+
+/** @param {Order} order */
+function orderHeader(order) {
+    const { email, phone } = contactOf(order), status = statusName(order.status);
     return h("div", { class: "order-head" }, h("p", { class: `badge ${order.status}` },
-        (STATUS[order.status] ?? order.status) + until),
-        h("h2", null, h("bdi", null, nameOf(order))),
-        h("p", { class: "small soft" }, mail && h("bdi", null, mail, h("br")), "Order ",
-            h("a", { href: staffUrl("orders", order.order), class: "id" }, order.order)));
+        order.status === "held" && order.expires_at ? t("held-until", { time: shortTime(order.expires_at) }) : status),
+    h("h2", null, h("bdi", null, nameOf(order))),
+    h("p", { class: "small soft" }, [email, phone].filter(Boolean).map((text) => h("bdi", { class: "below" }, text)),
+        t("order"), " ", h("a", { href: staffUrl("orders", order.order), class: "id" }, order.order), h("br"),
+        h("a", { href: staffUrl("customers", order.order) }, t("all-orders"))));
 }
 
-/** Fetches the check-in status of an order for one event. @param {Order} order @param {string} event */
-async function admissionOf(order, event) {
-    const [one] = await runCommand("admissions", { event, order: order.order });
-    return one;
+/** Returns the seats of an admission status that are not checked in yet, as arguments of `admit`.
+ * @param {{ event: string, seats: { seat: string, type?: string, count?: number, admitted: number }[] }} status */
+export function remainingSeats({ event, seats }) {
+    return seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) =>
+        `${event}:${seat.seat}${seat.count ? `*${seat.count - seat.admitted}` : ""}${seat.type ? `=${seat.type}` : ""}`);
 }
 
 /** Returns an order's check-in status, with a button that admits the remaining guests or undoes the check-in.
- * @param {Order} order @param {string} event @param {() => void} changed */
-function admission(order, event, changed) {
+ * @param {Order} order @param {string} event */
+function admission(order, event) {
     const place = h("div", { class: "stack admission" }), errorSlot = h("div");
-    async function draw() {
-        const { places, admitted, seats } = await admissionOf(order, event);
-        const since = seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0).reduce((/** @type {number} */ a,
-            /** @type {number} */ b) => Math.max(a, b), 0);
-        const remaining = seats.filter((/** @type {any} */ seat) => seat.admitted < (seat.count ?? 1))
-            .map((/** @type {any} */ seat) => (seat.count ? `${seat.seat}*${seat.count - seat.admitted}`
-                : seat.seat) + (seat.type ? `=${seat.type}` : ""));
-        const button = h("button", { id: "admit" }, admitted < places ? `Admit ${places - admitted}` : "Undo check-in");
-        button.onclick = () => runAction(button, errorSlot, async () => {
-            await runCommand("admit", admitted < places ? { order: order.order, event, seats: remaining }
-                : { order: order.order, event, undo: true });
-            await draw();
-            changed();
-        });
-        fill(place, h("p", null, admitted === 0 ? "Not checked in yet."
-            : `${admitted} of ${places} checked in at ${shortTime(since)}.`),
-            button, errorSlot);
+    /** @param {any} status The response of `admit`. */
+    function draw(status) {
+        const { places, admitted, seats } = status, hadFocus = place.contains(document.activeElement);
+        const since = Math.max(...seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0));
+        const change = admitted < places ? { seats: remainingSeats(status) } : { undo: true };
+        const button = actionButton({ id: "admit" }, admitted < places ? t("admit", { count: places - admitted })
+            : t("undo-check-in"), errorSlot,
+        async () => draw(await runCommand("admit", { order: order.order, event, ...change })));
+        fill(place, h("p", null, admitted === 0 ? t("not-checked-in")
+            : t("checked-in", { admitted, places, time: shortTime(since) })), button, errorSlot);
+        if (hadFocus) button.focus();
     }
-    void draw().catch(() => {});
+    void runCommand("admissions", { event, order: order.order }).then(([status]) => draw(status), () => {});
     return place;
 }
 
 /** Returns the labels of an order's numbered seats at an event. An order that is no longer held or booked has none.
  * @param {Order} order @param {string} event */
 export function seatsOf(order, event) {
-    const live = order.status === "held" || order.status === "booked";
-    return live ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
+    return isLive(order) ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
 }
 
 /** Returns the amount to refund after a full or partial cancellation. Non-refundable charges are excluded.
@@ -71,69 +75,85 @@ function refundOf(before, after) {
     return total(after) - total(before);
 }
 
-/** Returns a note that lists the other events in an order. It shows their IDs until the titles have loaded.
- * @param {string[]} ids */
-function otherEventsNote(ids) {
-    const titles = h("bdi", null, ids.join(", "));
-    void Promise.all(ids.map(fetchEvent)).then((events) => { titles.textContent = events.map(titleOf).join(", "); }, () => {});
-    return h("p", { class: "note" }, "This order also has tickets for ", titles, ".");
+/** Returns a note that links to the order at its other events. @param {Order} order @param {string[]} ids */
+function otherEventsNote(order, ids) {
+    const list = h("ul");
+    void fetchEvents(ids).then((events) => fill(list, [...events.values()].map((event) => h("li", null,
+        h("a", { href: `${staffUrl("events", event.event)}?order=${encodeURIComponent(order.order)}` },
+            h("bdi", null, titleOf(event)), " ", dateAndTime(startOf(event)))))), () => {});
+    return h("div", { class: "note" }, h("p", null, t("other-events")), list);
 }
 
-/** @param {Desk} desk @param {Extract<Task, { kind: "order" }>} task */
-export function orderPanel(desk, task) {
-    const { order, seats } = task, { event } = desk.event;
-    const errorSlot = h("div"), live = order.status === "held" || order.status === "booked";
-    const eventPlaces = placesOf(order, event), all = seats.length === eventPlaces.length || seats.length === 0;
-    const chosen = all ? plural(countOf(eventPlaces), "seat") : plural(seats.length, "seat");
+/** Asks for confirmation, and then cancels some or all of an order's places.
+ * @param {Desk} desk @param {Order} order @param {Place[]} places */
+async function cancel(desk, order, places) {
+    const verb = t("cancel-seats", { count: countOf(places) });
+    const text = h("p", null, t("cancel-text", { name: nameOf(order), seats: places.map(placeName).join(", ") }));
+    if (!await confirmDialog(t("cancel-question", { count: countOf(places) }), verb,
+        { danger: true, text, dismiss: t("keep-order") })) return;
+    const after = await runCommand(order.status === "held" ? "release" : "cancel", { order: order.order,
+        seats: places.length === order.seats.length ? undefined : places.map((place) => placeArgument(place.event, place)) });
+    const refund = refundOf(order, after);
+    await desk.showOrder(after, t("cancelled", { count: countOf(places) }),
+        refund > 0 ? t("refund-todo", { amount: money(refund, order.currency) }) : undefined);
+}
 
-    /** Shows the updated order and announces the result. `todo` is an instruction for staff, such as a refund to pay.
-     * @param {Order} now @param {string} text @param {string} [todo] */
-    async function show(now, text, todo) {
-        desk.set({ kind: "order", order: now, seats: seatsOf(now, event), todo });
-        desk.announce(todo ? `${text}. ${todo}` : text);
-        await desk.refresh();
-    }
-    /** @param {string} id @param {string} name @param {() => Promise<void>} work @param {string} [className] */
-    const button = (id, name, work, className) => {
-        const element = h("button", { id, class: className }, name);
-        element.onclick = () => runAction(element, errorSlot, work);
-        return element;
-    };
-    const held = order.status === "held" && [
-        button("confirm", "Confirm payment", async () => show(await runCommand("confirm",
-            { order: order.order, price: order.price }), "Sold"), "primary large"),
-        button("extend", "Extend hold", async () => show(await runCommand("extend", { order: order.order }), "Hold extended"))];
-    const actions = live && h("div", { class: "line pair" },
-        seats.length > 0 && button("move", `Move ${chosen}`, async () => desk.set({ kind: "move", order, seats, to: [] })),
-        seats.length === 1 && button("swap", "Swap with …", async () => desk.set({ kind: "swap", order, seats,
-            other: null, to: [] })),
-        button("cancel", `Cancel ${chosen}`, async () => {
-            const verb = `Cancel ${chosen}`;
-            const text = h("p", null,
-                `${nameOf(order)}: ${all ? eventPlaces.map(placeName).join(", ") : seats.join(", ")}. `
-                + "The seats will go back on sale immediately.");
-            if (!await confirmDialog(`${verb}?`, verb, { danger: true, text, dismiss: "Keep order" })) return;
-            const command = order.status === "held" ? "release" : "cancel";
-            const after = await runCommand(command,
-                { order: order.order, seats: all && eventPlaces.length === order.seats.length ? undefined
-                : all ? eventPlaces.map((place) => place.count ? `${place.seat}*${place.count}` : place.seat) : seats });
-            const refund = refundOf(order, after);
-            await show(after, `${chosen} cancelled`, refund > 0 ? `Refund ${money(refund, order.currency)}.` : undefined);
-        }, "danger"),
-        order.status === "booked" && h("a", { class: "button",
-            href: `${staffUrl("tickets")}?order=${encodeURIComponent(order.order)}` },
-            "Print tickets"));
-    const otherEvents = [...new Set(order.seats.map((place) => place.event))].filter((one) => one !== event);
+/** Returns a place at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child".
+ * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
+export function placeArgument(event, { seat, count, type }) {
+    return `${event}:${seat}${count ? `*${count}${type ? `=${type}` : ""}` : ""}`;
+}
+
+/** Returns the buttons that change a held or booked order. `places` are those that the buttons apply to.
+ * @param {Desk} desk @param {OrderTask} task @param {Place[]} places */
+function orderActions(desk, { order, seats }, places) {
+    const errorSlot = h("div"), booked = order.status === "booked", { email } = contactOf(order);
+    /** @param {string} id @param {string} label @param {() => Promise<void>} work @param {string} [className] */
+    const button = (id, label, work, className) => actionButton({ id, class: className }, label, errorSlot, work);
+    return [!booked && !(desk.hasLedger && order.balance) && button("confirm", t("confirm"), async () => desk.showOrder(
+        await runCommand("confirm", { order: order.order, price: order.price }), t("sold", { count: countOf(order.seats) })),
+    "primary large"),
+    h("div", { class: "line pair" },
+        booked && h("a", { class: "button", href: `${staffUrl("tickets")}?order=${encodeURIComponent(order.order)}` },
+            t("print-tickets")),
+        booked && email && can("mail-tickets") ? button("resend", t("resend"), async () => {
+            await runCommand("mail-tickets", { order: order.order });
+            fill(errorSlot, h("p", { class: "note", role: "status" }, t("resent", { email })));
+        }) : null,
+        desk.hasLedger ? button("edit", t("edit-details"), async () => desk.set({ kind: "details", order }))
+            : !booked && button("extend", t("extend"),
+                async () => desk.showOrder(await runCommand("extend", { order: order.order }), t("saved"))),
+        button("exchange", t("exchange"), async () => desk.set({ kind: "dates", order, seats, places })),
+        seats.length > 0 && button("move", t("move-seats", { count: seats.length }),
+            async () => desk.set({ kind: "move", order, places: places.filter((place) => !place.count), to: [] })),
+        seats.length === 1 && button("swap", t("swap-with"),
+            async () => desk.set({ kind: "swap", order, seats, other: null, to: [] })),
+        button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger")),
+    errorSlot];
+}
+
+/** Returns the places of an order at an event that an action applies to. If all numbered seats are selected, the standing places
+ * are included.
+ * @param {Order} order @param {string} event @param {string[]} seats The selected labels. */
+export function chosenPlaces(order, event, seats) {
+    const all = seats.length === seatsOf(order, event).length;
+    return placesOf(order, event).filter((place) => all || seats.includes(place.seat));
+}
+
+/** @param {Desk} desk @param {OrderTask} task */
+export function orderPanel(desk, task) {
+    const { order, seats } = task, { event } = desk.event, here = placesOf(order, event);
+    const chosen = chosenPlaces(order, event, seats), live = isLive(order) && here.length > 0;
+    const otherEvents = [...new Set(order.seats.map((place) => place.event))].filter((one) => one && one !== event);
     return h("div", { class: "stack" }, h("div", { class: "apart" }, orderHeader(order),
-        h("button", { class: "quiet", id: "clear",
-        onclick: () => desk.set({ kind: "start" }) }, "Done")),
+        h("button", { class: "quiet", id: "clear", onclick: () => desk.set({ kind: "start" }) }, t("done"))),
     task.todo && h("p", { class: "note" }, h("strong", null, task.todo)),
-    h("p", { class: "places" }, eventPlaces.map((place) => h("span", { class: seats.includes(place.seat) ? "place on"
-        : "place" }, placeName(place)))),
-    eventPlaces.length > 1 && live && h("p", { class: "small soft" }, "To change only some seats, select them on the map."),
-    otherEvents.length > 0 && otherEventsNote(otherEvents),
+    h("p", { class: "places" }, here.map((place) => h("span", { class: live && chosen.includes(place) ? "place on" : "place" },
+        placeName({ ...place, seat: desk.nameOf(place.seat) })))),
+    here.length > 1 && live && h("p", { class: "small soft" }, t("some-seats")),
+    otherEvents.length > 0 && otherEventsNote(order, otherEvents),
     order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
         h("p", { class: "sum" }, money(order.price, order.currency))),
-    paymentPanel(order, show), errorSlot, held, actions, order.status === "booked" && admission(order, event, () => {}),
-    answerList(order, event));
+    paymentPanel(desk, order), live && orderActions(desk, task, chosen),
+    live && order.status === "booked" && admission(order, event), answerList(order, event));
 }

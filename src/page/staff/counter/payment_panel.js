@@ -4,49 +4,48 @@ import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { runCommand } from "../data/ask.js";
 import { shortTime } from "../data/words.js";
-import { runAction } from "../parts/problem.js";
+import { useWords } from "../parts/assets.js";
+import { actionButton } from "./fields.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("./counter.js").Desk} Desk */
 /** @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string }} LedgerEntry */
 
-/** @type {Record<string, string>} */
-const KIND_NAMES = { payment: "Payment", refund_owed: "Refund owed", refund: "Refund", transfer_out: "Moved to another order",
-    transfer_in: "Moved from another order" };
+const t = useWords("counter");
+
+const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transfer_in"];
+const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
 
 /** Returns the list of an order's payments and refunds, which is filled in once it has loaded. @param {Order} order */
 function ledgerList(order) {
     const list = h("ul", { class: "small soft", id: "ledger" });
+    const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
     void runCommand("usher:ledger", { order: order.order }).then((/** @type {LedgerEntry[]} */ entries) => {
-        fill(list, entries.filter((entry) => entry.kind in KIND_NAMES).map((entry) => h("li", null,
-            `${KIND_NAMES[entry.kind]}: ${money(entry.amount, entry.currency ?? null)}, `,
-            h("bdi", null, [entry.method, entry.reference, entry.user, shortTime(entry.at)].filter(Boolean).join(", ")))));
-    }, () => fill(list, h("li", null, "The payments could not be loaded.")));
+        fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map((entry) => h("li", null,
+            t(`ledger-${entry.kind}`, { amount: money(entry.amount, entry.currency ?? null) }), ", ", h("bdi", null,
+                [methodName(entry.method), entry.reference, entry.user, shortTime(entry.at)].filter(Boolean).join(", ")))));
+    }, () => fill(list, h("li", null, t("ledger-failed"))));
     return list;
 }
 
-/** Returns the payment section of an order, or null if no money is involved.
- * @param {Order} order @param {(order: Order, text: string) => Promise<void>} show Shows the order after a change. */
-export function paymentPanel(order, show) {
-    const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order;
-    if (order.status === "held" ? paid + owed === 0 : paid + balance + owed === 0 && !order.refunds) return null;
-    const errorSlot = h("div");
-    /** Returns a button that records a payment or a refund. Its request includes the amount shown on the screen, so
-     * that it never records more than staff have handled.
-     * @param {"pay"|"refund"} command @param {string} label @param {number} amount @param {string} [method] */
-    function button(command, label, amount, method) {
-        const element = h("button", { id: method ? `${command}-${method}` : command }, label);
-        element.onclick = () => runAction(element, errorSlot, async () => show(
-            await runCommand(`usher:${command}`, { order: order.order, amount, method }),
-            `${command === "pay" ? "Payment" : "Refund"} of ${money(amount, currency)} recorded`));
-        return element;
-    }
-    const due = order.status === "booked" && balance > 0;
-    return h("div", { class: "stack", id: "payments" },
-        h("p", null, `Paid: ${money(paid, currency)}. `,
-            balance > 0 && h("strong", null, `Balance due: ${money(balance, currency)}. `),
-            owed > 0 && h("strong", null, `Refund owed: ${money(owed, currency)}.`)),
-        due && h("div", { class: "line pair" }, button("pay", "Paid in cash", balance, "cash"),
-            button("pay", "Paid by card", balance, "card")),
-        owed > 0 && button("refund", "Mark as refunded", owed), errorSlot, ledgerList(order));
+/** Returns the payment section of an order, or null if no money is involved. Each request includes the amount on the screen, so
+ * that it never records more than staff have handled.
+ * @param {Desk} desk @param {Order} order */
+export function paymentPanel(desk, order) {
+    const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");
+    if (!desk.hasLedger || paid + balance + owed === 0 && !order.refunds) return null;
+    const due = balance > 0 && (order.status === "held" || order.status === "booked");
+    /** @param {string} method */
+    const collect = (method) => actionButton({ id: `pay-${method}` }, t(`paid-${method}`), errorSlot, async () => desk.showOrder(
+        await runCommand("usher:collect", { order: order.order, amount: balance, method }),
+        t("payment-recorded", { amount: money(balance, currency) })));
+    const refund = async () => desk.showOrder(await runCommand("usher:refund", { order: order.order, amount: owed }),
+        t("refund-recorded", { amount: money(owed, currency) }));
+    return h("div", { class: "stack section", id: "payments" },
+        h("p", null, t("paid", { amount: money(paid, currency) }), " ",
+            due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
+            owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) }))),
+        due && h("div", { class: "line pair" }, collect("cash"), collect("card")),
+        owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, refund), errorSlot, ledgerList(order));
 }

@@ -1,65 +1,60 @@
-/* The panels for selling, holding and blocking seats. After each change to the selection, a dry run fetches the price and checks
- * the rules, so that staff see a problem before they take payment. */
-import { randomKey, Problem } from "../../shared/api.js";
+/* The panel for selling, reserving and holding seats. After each change, a dry run fetches the price and checks the rules, so
+ * that staff see a problem before they take payment. */
+import { Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
+import { language } from "../../shared/text.js";
+import { can } from "../data/access.js";
 import { runCommand, dryRun } from "../data/ask.js";
-import { COUNTER, plural } from "../data/words.js";
+import { newCustomer } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
+import { contactFields, deadlineField, focusFault, methodChoice, panelForm, usualDeadline, usualMethod } from "./fields.js";
+import { questionFields } from "./questions.js";
+import { overrideButton, overrideNote, priceLines } from "./quote.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
-/** @typedef {import("./counter.js").Task} Task */
-/** @typedef {Extract<Task, { kind: "sale" }>} Sale */
+/** @typedef {Extract<import("./counter.js").Task, { kind: "sale" }>} Sale */
+/** @typedef {ReturnType<typeof newDraft>} Draft */
+
+const t = useWords("counter");
 
 const QUOTE_DELAY_MS = 120;
 
-const newCustomer = () => COUNTER + randomKey().slice(0, 10);
-
-/** The details of the sale in progress. They are kept here because the panel is rebuilt whenever the selection changes. */
-const draft = { customer: newCustomer(), name: "", code: "", types: /** @type {Map<string, string>} */ (new Map()) };
-
-export function resetDraft() {
-    Object.assign(draft, { customer: newCustomer(), name: "", code: "" });
-    draft.types.clear();
+/** Returns the empty details of a sale. They are kept outside the panel, which is rebuilt whenever the selection changes.
+ * `method` is a payment method or "reserve". */
+export function newDraft() {
+    return { customer: newCustomer(), contact: { name: "", email: "", phone: "" }, code: "", method: usualMethod(), until: "",
+        types: /** @type {Map<string, string>} */ (new Map()),
+        answers: /** @type {Map<string, import("./questions.js").Answer>} */ (new Map()) };
 }
 
 /** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
- * @param {Sale} task */
-function seatArguments(task) {
+ * @param {Draft} draft @param {Sale} task */
+function seatArguments(draft, task) {
     const typed = (/** @type {string} */ word, /** @type {string} */ label) =>
         draft.types.get(label) ? `${word}=${draft.types.get(label)}` : word;
     return [...task.seats.map((label) => typed(label, label)),
         ...[...task.places].map(([area, count]) => typed(`${area}*${count}`, area))];
 }
 
-/** Returns the arguments of `book` or `hold` for the current sale. @param {Desk} desk @param {Sale} task */
-function saleArguments(desk, task) {
-    const name = draft.name.trim();
-    return { event: desk.event.event, customer: draft.customer, seats: seatArguments(task),
-        code: draft.code ? [draft.code] : undefined,
-        metadata: name ? { name } : undefined };
+/** Returns the tickets of a sale, in the order of seatArguments(). @param {Desk} desk @param {Sale} task */
+function ticketsOf(desk, task) {
+    return [...task.seats.map((label) => ({ key: label, name: desk.nameOf(label) })), ...[...task.places]
+        .flatMap(([area, count]) => Array.from({ length: count }, (_, i) => ({ key: `${area}*${i}`, name: area })))];
 }
 
-/** Returns a table with the price breakdown of an order.
- * @param {import("../data/ask.js").Line[]} lines @param {string|null} currency */
-export function priceLines(lines, currency) {
-    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr", null,
-        h("td", null, line.text ?? [line.category, line.type].filter((word) => word && word !== "default").join(", ") ?? ""),
-        h("td", { class: "number" }, line.count > 1 || !line.text ? `${line.count} × ${money(line.price, currency)}` : ""),
-        h("td", { class: "number" }, money(line.included ?? line.total, currency))))));
-}
-
-/** Returns a menu of ticket types for a seat or an area, or null if all types cost the same.
+/** Returns a menu of ticket types for a seat or an area, or null if its category has only one.
  * @param {Desk} desk @param {string} label @param {string} category @param {() => void} changed */
 function typeChoice(desk, label, category, changed) {
     const kinds = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
-    if (new Set(kinds.map((/** @type {any} */ one) => one.price)).size < 2) return null;
-    const select = h("select", { id: `type-${label}`, "aria-label": `Ticket type for ${label}`, onchange() {
-        draft.types.set(label, select.value);
+    if (kinds.length < 2) return null;
+    const select = h("select", { id: `type-${label}`, "aria-label": t("type-of", { seat: label }), onchange() {
+        desk.draft.types.set(label, select.value);
         changed();
     } }, kinds.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
-        selected: (draft.types.get(label) ?? "") === (one.type ?? "") },
-        `${one.type ?? "full price"} ${money(one.price, desk.prices.currency)}`)));
+        selected: (desk.draft.types.get(label) ?? "") === (one.type ?? "") },
+        `${one.type_name ?? one.type ?? t("full-price")} ${money(one.price, desk.prices.currency)}`)));
     return select;
 }
 
@@ -71,16 +66,17 @@ function chosenList(desk, task, changed) {
         places.delete(label);
         desk.set(seats.length + places.size > 0 ? { ...task, seats, places } : { kind: "start" });
     };
-    const remove = (/** @type {string} */ label) => h("button", { class: "small-button", id: `drop-${label}`,
-        "aria-label": `Remove ${label}`, onclick: () => drop(label) }, "×");
+    const remove = (/** @type {string} */ label) => h("button", { type: "button", class: "small-button", id: `drop-${label}`,
+        "aria-label": t("remove-seat", { seat: label }), onclick: () => drop(label) }, "×");
     const areas = desk.event.areas ?? [];
-    return h("ul", { class: "chosen" }, task.seats.map((label) => h("li", null, h("strong", null, label),
+    return h("ul", { class: "chosen" }, task.seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)),
         typeChoice(desk, label, desk.categoryOf(label), changed), remove(label))),
         [...task.places].map(([area, count]) => {
             const field = h("input", { id: `count-${area}`, type: "number", min: 1, value: String(count),
-                "aria-label": `Number of tickets for ${area}`,
+                "aria-label": t("count-of", { area }),
                 onchange() {
-                    const next = Math.max(1, Math.trunc(Number(field.value)) || 1);
+                    const capacity = areas.find((one) => one.area === area)?.capacity ?? 1;
+                    const next = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
                     desk.set({ ...task, places: new Map(task.places).set(area, next) });
                 } });
             return h("li", null, h("strong", null, area), field,
@@ -88,131 +84,155 @@ function chosenList(desk, task, changed) {
         }));
 }
 
-/** @param {Desk} desk @param {Sale} task */
-export function salePanel(desk, task) {
-    const size = task.seats.length + [...task.places.values()].reduce((sum, count) => sum + count, 0);
-    const quote = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div");
-    const sell = h("button", { class: "primary large", id: "sell" }, `Sell ${size}`);
-    const hold = h("button", { id: "hold" }, "Hold");
-    const block = h("button", { id: "block" }, "Block");
-    /** @type {ReturnType<typeof setTimeout>|undefined} */
-    let timer;
-    let generation = 0;
-
-    /** Returns a button that selects the seats that the node suggests, unless they include standing places.
-     * @param {string[]} words */
-    const alternatives = (words) => words.length > 0 && words.every((word) => !/[:*]/.test(word))
-        && h("button", { id: "instead", onclick() {
-        desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
-    } }, `Select ${words.join(", ")}`);
-
-    async function price() {
-        const started = ++generation;
-        try {
-            const response = await dryRun("book", saleArguments(desk, task));
-            if (started !== generation) return;
-            fill(quote, response.lines.length > 1 && priceLines(response.lines, response.currency),
-                response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency)));
-            sell.textContent = response.price > 0
-                ? `Sell ${size} for ${money(response.price, response.currency)}` : `Sell ${size}`;
-            sell.disabled = hold.disabled = false;
-        } catch (error) {
-            if (started !== generation) return;
-            fill(quote, errorBox(error, error instanceof Problem && alternatives(error.alternatives)));
-            sell.disabled = hold.disabled = true;
-        }
-    }
-    function changed() {
-        clearTimeout(timer);
-        timer = setTimeout(price, QUOTE_DELAY_MS);
-    }
-    /** Runs a button's action and marks the panel as busy. The stream may report the seats as taken before the response arrives,
-     * and the mark stops the view from treating that as another customer's purchase.
-     * @param {HTMLButtonElement} button @param {() => Promise<void>} work */
-    const runBusy = (button, work) => runAction(button, errorSlot, async () => {
-        sell.dataset.busy = "";
-        await work().finally(() => delete sell.dataset.busy);
-    });
-    /** @param {"book"|"hold"} command @param {HTMLButtonElement} button */
-    const placeOrder = (command, button) => runBusy(button, async () => {
-        const order = await runCommand(command, saleArguments(desk, task));
-        resetDraft();
-        desk.set({ kind: "order", order, seats: order.seats.filter((/** @type {any} */ one) => !one.count)
-            .map((/** @type {any} */ one) => one.seat) });
-        desk.announce(command === "book" ? `Sold ${plural(size, "seat")}` : `Held ${plural(size, "seat")}`);
-        await desk.refresh();
-    });
-    sell.onclick = () => placeOrder("book", sell);
-    hold.onclick = () => placeOrder("hold", hold);
-    block.onclick = () => runBusy(block, async () => {
-        await runCommand("block", { event: desk.event.event, seats: task.seats, reason: draft.name.trim() || undefined });
-        resetDraft();
-        desk.set({ kind: "start" });
-        desk.announce(`Blocked ${task.seats.join(", ")}`);
-    });
-    block.hidden = task.places.size > 0;
-
-    const name = h("input", { id: "name", value: draft.name, autocomplete: "off", maxlength: 200,
-        oninput() { draft.name = name.value; } });
-    const code = h("input", { id: "code", value: draft.code, autocomplete: "off", oninput() {
+/** Creates the fields of a sale, and the functions that turn them into requests.
+ * @param {Desk} desk @param {Sale} task @param {() => void} changed Called when a field that affects the price changes. */
+function saleFields(desk, task, changed) {
+    const { draft, event, hasLedger } = desk, reserving = draft.method === "reserve";
+    const contact = contactFields(draft.contact, () => reserving);
+    const deadline = deadlineField(draft.until || usualDeadline(event.starts_at));
+    deadline.input.addEventListener("change", () => { draft.until = deadline.input.value; });
+    const questions = hasLedger && desk.questions
+        ? questionFields(desk.questions, ticketsOf(desk, task), draft.answers, event.currency, changed) : null;
+    const code = h("input", { id: "code", value: draft.code, autocomplete: "off", autocapitalize: "none", oninput() {
         draft.code = code.value.trim();
         changed();
     } });
+    const common = () => ({ event: event.event, customer: draft.customer, seats: seatArguments(draft, task),
+        code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
+    const details = () => Object.fromEntries(Object.entries(draft.contact).filter(([, value]) => value));
+    /** Returns the arguments of `book` and `hold`, which keep the details in the metadata. */
+    const plain = () => ({ ...common(), metadata: Object.keys(details()).length > 0 ? details() : undefined });
+    return {
+        elements: [chosenList(desk, task, changed), contact.name,
+            ...reserving ? [contact.phone, contact.email, deadline.element]
+                : [h("details", { open: draft.contact.email + draft.contact.phone !== "" },
+                    h("summary", null, t("email-and-phone")), h("div", { class: "stack" }, contact.email, contact.phone))],
+            questions?.element, h("details", { open: draft.code !== "" }, h("summary", null, t("code-summary")),
+                h("label", null, h("span", { class: "unseen" }, t("code")), code))],
+        plain,
+        validate() {
+            contact.validate();
+            questions?.validate();
+            if (reserving) deadline.validate();
+        },
+        /** Returns the command and the arguments of the sale or reservation. For a dry run, `quoted` is undefined, and fields
+         * that may still be incomplete are left out.
+         * @param {number} [quoted] @returns {[string, Record<string, any>]} */
+        request(quoted) {
+            if (!hasLedger) return ["book", plain()];
+            const values = { ...common(), unblock: task.unblock,
+                ...quoted !== undefined && { ...details(), language: draft.contact.email ? language() : undefined } };
+            if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
+            return ["usher:reserve", { ...values, until: quoted === undefined ? Date.now() + 3600000 : deadline.read() }];
+        },
+    };
+}
+
+/** Returns the label of the button that completes a sale.
+ * @param {string} method @param {number} count @param {import("../data/ask.js").Order} [quote] */
+function submitLabel(method, count, quote) {
+    if (method === "reserve" || method === "comp") return t(`submit-${method}`, { count });
+    return quote?.price ? t("sell-for", { count, price: money(quote.price, quote.currency) }) : t("sell", { count });
+}
+
+/** Returns the alert for a rejected sale, with buttons that select suggested seats or override the rule.
+ * @param {Desk} desk @param {Sale} task @param {unknown} error */
+function rejection(desk, task, error) {
+    const words = error instanceof Problem ? error.alternatives : [];
+    return errorBox(error, h("div", { class: "line" }, words.length > 0 && words.every((word) => !/[:*]/.test(word))
+        && h("button", { type: "button", id: "instead", onclick() {
+            desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
+        } }, t("select-instead", { seats: words.join(", ") })),
+    !task.override && overrideButton(error, (override) => desk.set({ ...task, override }))));
+}
+
+/** Returns the buttons that take the selected seats off sale without selling them.
+ * @param {Desk} desk @param {Sale} task @param {(id: string, work: () => Promise<void>) => HTMLElement} button */
+function blockButtons(desk, task, button) {
+    if (task.places.size > 0) return [];
+    return [can("block") && button("block", async () => {
+        await runCommand("block", { event: desk.event.event, seats: task.seats, reason: desk.draft.contact.name || undefined });
+        desk.draft = newDraft();
+        desk.set({ kind: "start" });
+        desk.announce(t("blocked", { seats: task.seats.join(", ") }));
+    }), desk.hasLedger && can("keep-house-seats") && desk.event.starts_at !== undefined
+        && button("house-seats", async () => desk.set({ kind: "house", seats: task.seats }))];
+}
+
+/** @param {Desk} desk @param {Sale} task */
+export function salePanel(desk, task) {
+    const count = ticketsOf(desk, task).length, { method } = desk.draft;
+    const quoteSlot = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
+    const submit = h("button", { class: "primary large", id: "sell" }, submitLabel(method, count));
+    const fields = saleFields(desk, task, changed);
+    /** @type {ReturnType<typeof setTimeout>|undefined} */
+    let timer;
+    let generation = 0;
+    /** The total on the screen, or undefined while it is being fetched. @type {number|undefined} */
+    let quoted;
+
+    async function fetchQuote() {
+        clearTimeout(timer);
+        const started = ++generation, response = await dryRun(...fields.request()).catch((error) => error);
+        if (started !== generation) return;
+        const rejected = response instanceof Error;
+        quoted = rejected ? undefined : response.price;
+        submit.disabled = rejected;
+        submit.textContent = submitLabel(method, count, rejected ? undefined : response);
+        fill(errorSlot, rejected && rejection(desk, task, response));
+        fill(quoteSlot, !rejected && [
+            response.codes_ignored?.length > 0 && h("p", { class: "fault" }, t("code-ignored", { code: desk.draft.code })),
+            response.lines.length > 1 && priceLines(response.lines, response.currency),
+            response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency))]);
+    }
+    function changed() {
+        clearTimeout(timer);
+        generation++;
+        quoted = undefined;
+        timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
+    }
+    /** Runs a button's action and marks the panel as busy. The stream may report the seats as taken before the response arrives,
+     * and the mark stops the view from treating that as another customer's purchase.
+     * @param {HTMLButtonElement} element @param {() => Promise<void>} work */
+    const runBusy = (element, work) => runAction(element, errorSlot, async () => {
+        submit.dataset.busy = "";
+        await work().finally(() => delete submit.dataset.busy);
+    });
+    /** @param {string} id @param {() => Promise<void>} work */
+    function button(id, work) {
+        const element = h("button", { type: "button", id }, t(id));
+        element.onclick = () => runBusy(element, work);
+        return element;
+    }
+    /** @param {string} command @param {Record<string, any>} values */
+    async function placeOrder(command, values) {
+        const order = await runCommand(command, values);
+        desk.draft = newDraft();
+        await desk.showOrder(order, t(order.status === "booked" ? "sold" : "held", { count }));
+    }
+    const form = panelForm(() => {
+        fields.validate();
+        return focusFault(form) || runBusy(submit, async () => {
+            if (quoted === undefined) await fetchQuote();
+            if (quoted === undefined) return;
+            await placeOrder(...fields.request(quoted)).catch(async (error) => {
+                await fetchQuote(); // The price may have changed.
+                throw error;
+            });
+        });
+    }, h("div", { class: "apart" }, h("h2", null, t("seats", { count })),
+        h("button", { class: "quiet", type: "button", id: "clear", onclick() {
+            desk.draft = newDraft();
+            desk.set({ kind: "start" });
+        } }, t("clear"))), fields.elements, overrideNote(task.override), quoteSlot,
+    h("div", { class: "foot stack" }, errorSlot,
+        desk.hasLedger && methodChoice(t("payment"), ["cash", "card", "comp", "reserve"].map((one) => [one, t(`method-${one}`)]),
+            method, (chosen) => {
+                desk.draft.method = chosen;
+                desk.set(task);
+            }), submit,
+        !task.unblock && h("div", { class: "minor" }, button("hold", () => placeOrder("hold", fields.plain())),
+            blockButtons(desk, task, button))));
     changed();
-    return h("form", { class: "stack", onsubmit: (/** @type {Event} */ event) => event.preventDefault() },
-        h("div", { class: "apart" }, h("h2", null, plural(size, "seat")),
-            h("button", { class: "quiet", type: "button", id: "clear",
-            onclick: () => desk.set({ kind: "start" }) }, "Clear")),
-        chosenList(desk, task, changed), h("label", null, "Name", h("small", null, " (optional)"), name),
-        h("details", { open: draft.code !== "" }, h("summary", null, "Voucher or promo code"),
-            h("label", null, h("span", { class: "unseen" }, "Code"), code)),
-        quote, h("div", { class: "foot stack" }, errorSlot, sell, h("div", { class: "line pair" }, hold, block)));
+    return form;
 }
-
-/** @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
-export function blockedPanel(desk, task) {
-    const errorSlot = h("div"), button = h("button", { class: "primary large", id: "unblock" }, `Unblock ${task.seats.length}`);
-    button.onclick = () => runAction(button, errorSlot, async () => {
-        await runCommand("unblock", { event: desk.event.event, seats: task.seats });
-        desk.set({ kind: "start" });
-        desk.announce(`Unblocked ${task.seats.join(", ")}`);
-    });
-    return h("div", { class: "stack" }, h("h2", null, plural(task.seats.length, "blocked seat")),
-        h("p", null, task.seats.join(", ")), errorSlot, button);
-}
-
-/** Returns the panel that is shown while nothing is selected. It finds the best available seats, and closes or reopens sales.
- * @param {Desk} desk */
-export function startPanel(desk) {
-    const errorSlot = h("div");
-    const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });
-    const categories = (desk.event.categories ?? []).filter((name) => name !== "default");
-    const category = h("select", { id: "category" }, h("option", { value: "" }, "Best available"),
-        categories.map((name) => h("option", { value: name }, name)));
-    const button = h("button", { class: "primary", id: "find" }, "Find seats");
-    const find = () => runAction(button, errorSlot, async () => {
-        const order = await dryRun("best", { events: desk.event.event, customer: draft.customer,
-            count: Math.trunc(Number(count.value)) || 1,
-            category: category.value || undefined });
-        /** @type {import("../data/ask.js").Place[]} */
-        const found = order.seats;
-        desk.set({ kind: "sale", seats: found.filter((one) => !one.count).map((one) => one.seat),
-            places: new Map(found.flatMap((one) => one.count ? [[one.seat, one.count]] : [])) });
-        document.getElementById("sell")?.focus();
-    });
-    const closed = desk.event.status !== "open";
-    const salesToggle = h("button", { class: "quiet", id: "door" }, closed ? "Reopen sales" : "Close sales");
-    salesToggle.onclick = () => runAction(salesToggle, errorSlot, async () => {
-        await runCommand(closed ? "open-event" : "close-event", { event: desk.event.event });
-        await desk.refresh();
-        desk.set({ kind: "start" });
-    });
-    return h("form", { class: "stack", onsubmit(/** @type {Event} */ event) {
-        event.preventDefault();
-        void find();
-    } }, h("h2", null, closed ? "Sales are closed" : "Choose seats"),
-    h("p", { class: "soft" }, "Click available seats to sell them. Click a sold or held seat to open its order."),
-    h("div", { class: "line fields" }, h("label", null, "Number of seats", count),
-        categories.length > 1 && h("label", null, "Category", category)), button, errorSlot, salesToggle);
-}
-

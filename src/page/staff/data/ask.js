@@ -40,6 +40,28 @@ export function fetchAll(command, values = {}, maxItems) {
 /** @param {string} id @returns {Promise<Event>} */
 export const fetchEvent = (id) => runCommand("event", { event: id });
 
+/** Fetches several events in one request, without their categories and areas. Events that no longer exist are left out.
+ * @param {(string|null|undefined)[]} ids @returns {Promise<Map<string, Event>>} */
+export async function fetchEvents(ids) {
+    const wanted = [...new Set(ids)].filter(Boolean);
+    /** @type {Event[]} */
+    const events = wanted.length > 0 ? (await runCommand("usher:agenda", { events: wanted })).events : [];
+    return new Map(events.map((event) => [event.event, event]));
+}
+
+/** Adds up the bookings of an event. `paid` is in minor units. @param {string} event */
+export async function fetchTotals(event) {
+    const sums = { bookings: 0, tickets: 0, admitted: 0, paid: 0 };
+    let after;
+    do {
+        /** @type {typeof sums & { after?: string }} */
+        const part = await runCommand("usher:event-totals", { event, after });
+        for (const key of /** @type {(keyof typeof sums)[]} */ (Object.keys(sums))) sums[key] += part[key];
+        after = part.after;
+    } while (after);
+    return sums;
+}
+
 /** Returns the order that holds or has booked a seat, or null if there is none. It finds the order with a dry run of
  * `cancel-seat`.
  * @param {string} event @param {string} seat @returns {Promise<Order|null>} */

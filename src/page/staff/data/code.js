@@ -1,6 +1,7 @@
 /* Gets the tickets of an order and their QR codes from the node. */
 import { publicPath } from "../../shared/paths.js";
 import { tabStore } from "../../shared/storage.js";
+import { can } from "./access.js";
 import { runCommand } from "./ask.js";
 
 // A node may serve QR codes through the API or through the shop. The prefix that works is remembered.
@@ -28,8 +29,9 @@ export async function fetchQrCode(order) {
 const LEVEL_WITH_TICKETS = 3;
 let hasCodes = false;
 
-/** Returns whether the cluster gives each ticket its own code. During an upgrade, an order's ID is still its ticket. */
+/** Returns whether the cluster gives each ticket its own code. During an upgrade, an order's ID is still its ticket, and
+ * payments and contact details cannot be recorded. Staff roles cannot read the status, so they assume that there is none. */
 export async function hasTicketCodes() {
-    hasCodes ||= (await runCommand("status")).feature_level >= LEVEL_WITH_TICKETS;
+    hasCodes ||= !can("status") || (await runCommand("status")).feature_level >= LEVEL_WITH_TICKETS;
     return hasCodes;
 }

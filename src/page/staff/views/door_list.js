@@ -1,97 +1,129 @@
-/* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. */
+/* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. It loads one page at a
+ * time, and the whole list only to sort, print or download it. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { fetchAll, fetchEvent } from "../data/ask.js";
+import { actionButton } from "../counter/fields.js";
+import { fetchAll, fetchEvent, fetchTotals, runCommand } from "../data/ask.js";
 import { csv, decimal, download } from "../data/csv.js";
-import { timeOfDay, countOf, dateAndTime, emailOf, nameOf, placeName, placeNames, placesOf, plural, startOf, STATUS,
-    titleOf } from "../data/words.js";
+import { timeOfDay, dateAndTime, nameOf, placeName, placeNames, startOf, statusName, titleOf } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
 import { staffUrl } from "../parts/go.js";
+import { runAction } from "../parts/problem.js";
 import { tableRow, dataTable } from "../parts/table.js";
 
-/** @typedef {import("../data/ask.js").Order} Order */
-/** One row of the list. `since` is the time of the latest check-in, or 0 if there is none.
- * @typedef {{ order: Order, name: string, seats: string, labels: string[], places: number, admitted: number,
- *   since: number }} Entry */
+/** A row of `guest-list`.
+ * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
+ *   seats: import("../data/ask.js").Place[], places: number, admitted: number, admitted_at?: number, price: number,
+ *   balance: number, currency?: string }} Entry */
 
-const SHOWN_MAX = 500; // The most rows shown on screen. Searching and printing cover the whole list.
+const t = useWords("events");
+useStyles("counter");
+
+const ORDERS_PER_PAGE = 100, ORDERS_PER_REQUEST_MAX = 1000, SEARCH_DELAY_MS = 250;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
 /** @type {Record<string, (a: Entry, b: Entry) => number>} */
-const COMPARATORS = { name: (a, b) => collator.compare(a.name, b.name), seat: (a, b) => collator.compare(a.seats, b.seats) };
+const COMPARATORS = { sale: () => 0, name: (a, b) => collator.compare(nameOf(a), nameOf(b)),
+    seat: (a, b) => collator.compare(a.seats[0].seat, b.seats[0].seat) };
 
-/** Fetches an event's held and booked orders with their check-in status.
- * @param {string} event @returns {Promise<Entry[]>} */
-async function entriesOf(event) {
-    const [orders, admissions] = await Promise.all([fetchAll("orders", { event, status: "live" }),
-        fetchAll("admissions", { event })]);
-    const inside = new Map(admissions.map((one) => [one.order, one]));
-    return orders.map((/** @type {Order} */ order) => {
-        const here = placesOf(order, event), one = inside.get(order.order);
-        return { order, name: nameOf(order), seats: placeNames(here),
-            labels: here.map((place) => place.seat.toLocaleLowerCase()),
-            places: countOf(here), admitted: one?.admitted ?? 0,
-            since: Math.max(0, ...(one?.seats ?? []).map((/** @type {any} */ seat) => seat.admitted_at ?? 0)) };
-    });
+/** Holds the part of an event's guest list that has been loaded. */
+class GuestList {
+    /** @type {Entry[]} */
+    entries = [];
+    complete = false;
+
+    /** @param {string} event */
+    constructor(event) { this.event = event; }
+
+    async loadPage() {
+        const page = await runCommand("usher:guest-list",
+            { event: this.event, limit: ORDERS_PER_PAGE, after: this.entries.at(-1)?.order });
+        if (this.complete) return;
+        this.complete = !page.at(-1)?.more;
+        this.entries.push(...page.filter((/** @type {any} */ row) => !row.more));
+    }
+
+    async loadAll() {
+        if (this.complete) return;
+        this.entries = await fetchAll("usher:guest-list", { event: this.event, limit: ORDERS_PER_REQUEST_MAX }, Infinity);
+        this.complete = true;
+    }
+
+    /** Returns the newest entries that match a search text, and whether those are all. @param {string} text */
+    async find(text) {
+        /** @type {{ order: string, status: string, more?: true }[]} */
+        const rows = await runCommand("usher:search", { text: [text], event: this.event, limit: ORDERS_PER_PAGE });
+        const orders = rows.filter((row) => row.status === "held" || row.status === "booked").map((row) => row.order);
+        /** @type {Entry[]} */
+        const entries = orders.length > 0 ? await runCommand("usher:guest-list", { event: this.event, orders }) : [];
+        return { entries: entries.filter((entry) => entry.places > 0), complete: !rows.at(-1)?.more };
+    }
 }
 
-/** @type {import("../parts/table.js").Column[]} */
-const COLUMNS = [["", "tick"], ["Name"], ["Seats"], ["Tickets", "number wide"], ["Checked in"],
-    ["Price", "number wide no-print"], ["Order", "id wide"]];
+/** @returns {import("../parts/table.js").Column[]} */
+const columns = () => [["", "tick"], [t("name")], [t("seats")], [t("tickets"), "number wide"], [t("status")],
+    [t("price"), "number wide no-print"], [t("order"), "id wide"]];
 
 /** @param {Entry} entry @param {string} event */
-function rowOf({ order, name, seats, places, admitted, since }, event) {
-    const inside = admitted === 0 ? "" : `${admitted === places ? "" : `${admitted} of ${places} at `}${timeOfDay(since)}`;
-    return tableRow(COLUMNS, ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },
-        h("bdi", null, name)),
-        seats, places, order.status === "held" ? "held, not paid" : inside,
-            order.price > 0 ? money(order.price, order.currency) : "", order.order], order.status);
+function rowOf(entry, event) {
+    const { order, places, admitted, balance, currency } = entry, time = timeOfDay(entry.admitted_at ?? 0);
+    const status = [admitted > 0 && h("span", { class: "below" }, t(admitted === places ? "in-all" : "in-some",
+        { admitted, places, time })), balance > 0 ? h("span", { class: "badge warn" }, t("collect",
+        { amount: money(balance, currency) })) : entry.status === "held" && statusName("held")];
+    return tableRow(columns(), ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order)}` },
+        h("bdi", null, nameOf(entry))), placeNames(entry.seats), places, status,
+    entry.price > 0 ? money(entry.price, currency) : "", order], entry.status);
 }
 
-/** Downloads the list as a CSV file. @param {Entry[]} entries @param {string} title @param {string} event */
-function save(entries, title, event) {
+/** Downloads the list as a CSV file. @param {Entry[]} entries @param {string} title */
+function save(entries, title) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
-        ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order", "price_decimal"],
-        ...entries.map(({ order, name, places, admitted }) => [name, emailOf(order), order.customer,
-            placesOf(order, event).map(placeName).join(" "), places,
-            STATUS[order.status] ?? order.status, admitted, order.price, order.currency, order.order,
-            decimal(order.price, order.currency)])]));
+        ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order", "price_decimal",
+            "phone", "balance_decimal"],
+        ...entries.map((one) => [nameOf(one), one.email, one.customer, one.seats.map(placeName).join(" "), one.places,
+            one.status === "held" ? "held, not paid" : "sold", one.admitted, one.price, one.currency, one.order,
+            decimal(one.price, one.currency), one.phone, decimal(one.balance, one.currency)])]));
 }
 
 /** @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
-    const [event, entries] = await Promise.all([fetchEvent(id), entriesOf(id)]);
-    const title = titleOf(event), body = h("tbody"), count = h("p", { role: "status", class: "soft" });
-    const filter = h("input", { type: "search", id: "filter", placeholder: "Name, seat or order",
-        "aria-label": "Filter orders", oninput: draw });
-    const sort = h("select", { "aria-label": "Sort order", onchange: draw }, h("option", { value: "name" }, "Sort by name"),
-        h("option", { value: "seat" }, "Sort by seat"));
-    let all = false;
+    const list = new GuestList(id), [event] = await Promise.all([fetchEvent(id), list.loadPage()]);
+    const title = titleOf(event), body = h("tbody"), summary = h("p", { class: "soft" }), errorSlot = h("div");
+    const partial = h("p", { class: "soft", role: "status" });
+    const filter = h("input", { type: "search", id: "filter", placeholder: t("filter-hint"), "aria-label": t("filter") });
+    const sort = h("select", { "aria-label": t("sort") }, Object.keys(COMPARATORS).map((key) =>
+        h("option", { value: key, selected: key === (list.complete ? "name" : "sale") }, t(`sort-${key}`))));
+    const more = actionButton({}, t("show-more"), errorSlot, () => list.loadPage().then(draw));
+    const table = dataTable(columns(), body, h("caption", { class: "print-only" }, title, ", ", dateAndTime(startOf(event))));
+    /** @type {ReturnType<typeof setTimeout>|undefined} */
+    let timer;
+    let generation = 0;
 
-    function draw() {
-        const wanted = filter.value.trim().toLocaleLowerCase();
-        const found = entries.filter(({ order, name, labels }) => !wanted
-            || [name, emailOf(order), order.customer, order.order].join("\n")
-            .toLocaleLowerCase().includes(wanted) || labels.includes(wanted)).sort(COMPARATORS[sort.value]);
-        const places = found.reduce((sum, entry) => sum + entry.places, 0),
-            admitted = found.reduce((sum, entry) => sum + entry.admitted, 0);
-        count.textContent = `${plural(found.length, "order")}, ${plural(places, "ticket")}, ${admitted} checked in`
-            + (found.length > SHOWN_MAX && !all ? `; the first ${SHOWN_MAX} are shown` : "");
-        fill(body, (all ? found : found.slice(0, SHOWN_MAX)).map((entry) => rowOf(entry, id)));
+    async function draw() {
+        const text = filter.value.trim(), started = ++generation;
+        if (!text && sort.value !== "sale") await list.loadAll();
+        const { entries, complete } = text ? await list.find(text) : list;
+        if (started !== generation) return;
+        fill(body, [...entries].sort(COMPARATORS[sort.value]).map((entry) => rowOf(entry, id)));
+        table.hidden = entries.length === 0;
+        more.hidden = complete || text !== "";
+        partial.textContent = !complete ? t("list-partial", { count: entries.length })
+            : entries.length === 0 ? t("list-empty") : "";
     }
-    const showAllRows = () => {
-        all = true;
-        draw();
+    filter.oninput = () => {
+        clearTimeout(timer);
+        timer = setTimeout(() => runAction(null, errorSlot, draw), SEARCH_DELAY_MS);
     };
-    window.addEventListener("beforeprint", showAllRows);
-    draw();
-    const table = dataTable(COLUMNS, body, h("caption", { class: "print-only" }, title, ", ",
-        dateAndTime(startOf(event))));
+    sort.onchange = () => runAction(null, errorSlot, draw);
+    void fetchTotals(id).then((sums) => { summary.textContent = t("list-summary", sums); }, () => {});
+    await draw();
     table.classList.add("list");
-    return { wide: true, title: `${title}: orders`, element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "list"),
-        h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),
-            h("button", { onclick: () => window.print() }, "Print list"),
-            h("a", { class: "button", href: `${staffUrl("tickets")}?event=${encodeURIComponent(id)}` }, "Print tickets"),
-            h("button", { onclick: () => save(entries, title, id) }, "Download CSV")), count, table),
-    close: () => window.removeEventListener("beforeprint", showAllRows) };
+    return { wide: true, title: `${title}: ${t("tab-orders")}`, close: () => clearTimeout(timer),
+        element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "list"),
+            h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),
+                actionButton({}, t("print-list"), errorSlot, () => list.loadAll().then(draw).then(() => window.print())),
+                h("a", { class: "button", href: `${staffUrl("tickets")}?event=${encodeURIComponent(id)}` }, t("print-tickets")),
+                actionButton({}, t("download-csv"), errorSlot, () => list.loadAll().then(() => save(list.entries, title)))),
+            errorSlot, summary, table, h("div", { class: "more" }, partial, h("span", { class: "no-print" }, more))) };
 }

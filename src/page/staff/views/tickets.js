@@ -2,29 +2,34 @@
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { ticketImage } from "../../shared/paths.js";
+import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { fetchQrCode, hasTicketCodes } from "../data/code.js";
-import { dateAndTime, nameOf, placeNames, placesOf, startOf, titleOf } from "../data/words.js";
+import { fetchSeatNames } from "../data/seat_names.js";
+import { dateAndTime, nameOf, placeName, placesOf, startOf, titleOf } from "../data/words.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Event} Event */
+
+const t = useWords("events");
 
 const CODES_AT_ONCE = 6;
 
 /** The contents of one printed ticket: its places at one event, the URL of its QR code, and the text below that.
  * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string }} Sheet */
 
-/** @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet */
-function ticket(order, event, venue, sheet) {
+/** @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
+ * @param {(label: string) => string} seatName */
+function ticket(order, event, venue, sheet, seatName) {
     const whole = sheet.caption === order.order || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, venue),
         h("h2", null, h("bdi", null, titleOf(event))),
         h("p", { class: "when" }, dateAndTime(startOf(event))),
-        h("p", { class: "seats" }, placeNames(sheet.places)),
+        sheet.places.map((place) => h("p", { class: "seats" }, placeName({ ...place, seat: seatName(place.seat) }))),
         h("p", { class: "small" }, h("bdi", null, nameOf(order)),
             whole && order.price > 0 && ` · ${money(order.price, order.currency)}`)),
-    h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: "Ticket QR code", width: 120, height: 120 }) : null,
+    h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: t("qr-code"), width: 120, height: 120 }) : null,
         h("figcaption", { class: "id" }, sheet.caption)));
 }
 
@@ -48,21 +53,23 @@ export async function open({ query, venue }) {
         : await fetchAll("orders", { event: all ?? "", status: "booked" });
     const ids = all ? [all] : [...new Set(orders.flatMap((order) => order.seats.map((place) => place.event)))];
     const events = await Promise.all(ids.map(fetchEvent));
+    const names = await Promise.all(ids.map((id) =>
+        fetchSeatNames(id, orders.flatMap((order) => placesOf(order, id)))));
     const sheets = [];
     for (let i = 0; i < orders.length; i += CODES_AT_ONCE) {
         const some = orders.slice(i, i + CODES_AT_ONCE), lists = await Promise.all(some.map(sheetsOf));
         for (const [k, order] of some.entries()) {
             for (const sheet of lists[k]) {
-                const event = events.find((other) => other.event === sheet.event);
-                if (event) sheets.push(ticket(order, event, venue, sheet));
+                const at = ids.indexOf(sheet.event);
+                if (at >= 0) sheets.push(ticket(order, events[at], venue, sheet, names[at]));
             }
         }
     }
     const back = all ? staffUrl("events", all, "list") : staffUrl("orders", one ?? "");
-    return { title: "Tickets", element: h("div", { class: "stack" }, h("div", { class: "apart no-print" },
-        h("h1", null, "Tickets"),
-        h("div", { class: "line" }, h("a", { class: "button", href: back }, "Back"),
-            h("button", { class: "primary", onclick: () => window.print() }, "Print"))),
+    return { title: t("tickets"), element: h("div", { class: "stack" }, h("div", { class: "apart no-print" },
+        h("h1", null, t("tickets")),
+        h("div", { class: "line" }, h("a", { class: "button", href: back }, t("back")),
+            h("button", { class: "primary", onclick: () => window.print() }, t("print")))),
     sheets.length > 0 ? h("div", { class: "tickets" }, sheets)
-        : h("p", { class: "card empty" }, "No tickets have been sold yet.")) };
+        : h("p", { class: "card empty" }, t("no-tickets"))) };
 }

@@ -1,109 +1,119 @@
 /* The box office's start page. It shows today's events with their sales, followed by upcoming and past events. */
-import { readAll } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { fetchAll } from "../data/ask.js";
-import { timeOfDay, day, dateAndTime, isToday, startOf, titleOf } from "../data/words.js";
+import { can } from "../data/access.js";
+import { fetchTotals } from "../data/ask.js";
+import { timeOfDay, day, format, isToday, startOf, startOfToday, titleOf } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
 import { countsLine, occupancyBar, totals } from "../parts/event_bar.js";
+import { eventPages } from "../parts/event_pages.js";
 import { staffUrl, poll } from "../parts/go.js";
+import { runAction } from "../parts/problem.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
-const POLL_MS = 2000, POLLS_PER_REVENUE_UPDATE = 8, REVENUE_SEATS_MAX = 3000;
+const t = useWords("events");
+useStyles("counter");
 
-/** Returns the formatted revenue from an event's bookings, without open balances. Returns null if it is zero, or if there
- * are too many bookings to fetch.
- * @param {Event} event */
-async function revenueOf(event) {
-    if (totals(event).sold > REVENUE_SEATS_MAX) return null;
-    const orders = await fetchAll("orders", { event: event.event, status: "booked" });
-    let sum = 0;
-    for (const order of orders) {
-        const others = order.seats.some((/** @type {any} */ place) => place.event !== event.event);
-        const price = others ? order.lines.filter((/** @type {any} */ line) => line.event === event.event)
-            .reduce((/** @type {number} */ part, /** @type {any} */ line) => part + line.total, 0) : order.price;
-        sum += order.balance > 0 ? Math.round(price * (1 - order.balance / order.price)) : price;
-    }
-    return sum > 0 ? money(sum, event.currency) : null;
+const POLL_MS = 2000, EVENTS_PER_PAGE = 30;
+
+/** Returns a word for an event that is not simply on sale, or "". @param {Event} event */
+function stateOf(event) {
+    const { cancelled, production_draft: draft, online_sale: online } = event.attributes;
+    const state = cancelled ? "cancelled" : draft ? "draft" : event.status !== "open" ? "closed"
+        : totals(event).free === 0 ? "sold-out" : online === "closed" ? "counter-only" : "";
+    return state && t(`state-${state}`);
 }
 
-/** Creates the list item for an event. Today's events use the large layout.
+/** Formats an event's day, with the year unless it is the current one. @param {Date} start */
+function dayOf(start) {
+    const year = format(start, { year: "numeric" });
+    return year === format(Date.now(), { year: "numeric" }) ? day(start) : `${day(start)} ${year}`;
+}
+
+/** Creates the list item for an event. Today's events use the large layout, which includes what has been paid.
  * @param {Event} event @param {boolean} large */
 function card(event, large) {
     const bar = occupancyBar(event), counts = countsLine(event), start = startOf(event);
-    const revenue = h("span", { class: "takings" });
-    const when = h("span", { class: "when" }, start && !large && h("span", { class: "day" }, day(start)),
-        start ? timeOfDay(start) : "no date");
+    const revenue = h("span", { class: "takings" }), note = h("span", { class: "state" });
+    const when = h("span", { class: "when" }, start && !large && h("span", { class: "day" }, dayOf(start)),
+        start ? timeOfDay(start) : t("no-date"));
     const name = h("a", { class: "name", href: staffUrl("events", event.event) }, h("bdi", null, titleOf(event)));
-    const note = h("span", { class: "state" });
+    let sold = 0;
     /** @param {Event} now */
     function update(now) {
         bar.update(now);
         counts.update(now);
-        note.textContent = now.status !== "open" ? "closed" : totals(now).free === 0 ? "sold out" : "";
+        note.textContent = stateOf(now);
+        if (!large || totals(now).sold === sold) return;
+        sold = totals(now).sold;
+        fetchTotals(now.event).then(({ paid }) => { revenue.textContent = paid > 0 ? money(paid, now.currency) : ""; }, () => {});
     }
-    update(event);
-    return { update, revenue, element: h("li", { class: large ? "show large" : "show" }, when,
+    return { update, element: h("li", { class: large ? "show large" : "show" }, when,
         h("span", { class: "what" }, name, note, revenue), bar.element, counts.element) };
 }
 
-/** Splits events into today's, upcoming and past events. @param {Event[]} events */
-function groupByDate(events) {
-    const now = Date.now();
-    const at = (/** @type {Event} */ event) => startOf(event)?.getTime() ?? Infinity;
-    const sorted = [...events].sort((a, b) => at(a) - at(b));
-    const today = sorted.filter((event) => isToday(event, now));
-    const others = sorted.filter((event) => !today.includes(event));
-    return { today, next: others.filter((event) => at(event) > now), past: others.filter((event) => at(event) <= now).reverse() };
+/** Creates a list of events. `show` keeps the items of events that it has shown before, so that they keep the focus.
+ * @param {boolean} large */
+function eventList(large) {
+    const element = h("ul", { class: large ? "shows today" : "shows" });
+    /** @type {Map<string, ReturnType<typeof card>>} */
+    let cards = new Map();
+    /** @param {Event[]} events */
+    function show(events) {
+        const before = cards, focused = element.contains(document.activeElement) ? document.activeElement : null;
+        cards = new Map(events.map((event) => {
+            const key = JSON.stringify([event.event, event.starts_at, titleOf(event)]);
+            const item = before.get(key) ?? card(event, large);
+            item.update(event);
+            return [key, item];
+        }));
+        element.hidden = events.length === 0;
+        if ([...cards.keys()].join() === [...before.keys()].join()) return;
+        fill(element, [...cards.values()].map((item) => item.element));
+        if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
+    }
+    return { element, show };
+}
+
+/** Creates the collapsed list of past events, which is loaded when it is opened. @param {() => string} title The search text. */
+function pastEvents(title) {
+    const list = eventList(false), none = h("p", { class: "soft", hidden: true }, t("none-past")), errorSlot = h("div");
+    const pages = eventPages({ limit: EVENTS_PER_PAGE,
+        filter: () => ({ from: startOfToday(), backwards: true, title: title() || undefined }),
+        draw(events) {
+            list.show(events);
+            none.hidden = events.length > 0;
+        } });
+    const load = () => { if (element.open) void runAction(null, errorSlot, pages.load); };
+    const element = h("details", { ontoggle: load }, h("summary", null, t("past")),
+        h("section", { class: "stack" }, list.element, none, errorSlot, pages.more));
+    return { element, load };
 }
 
 export async function open() {
-    /** @type {Map<string, ReturnType<typeof card>>} */
-    const cards = new Map();
-    const body = h("div", { class: "stack wide-gap" });
-    let drawnEvents = "", polls = 0;
-
-    /** @param {string} title @param {Event[]} events @param {boolean} [large] */
-    function part(title, events, large = false) {
-        if (events.length === 0) return null;
-        const list = h("ul", { class: large ? "shows today" : "shows" }, events.map((event) => {
-            const item = card(event, large);
-            cards.set(event.event, item);
-            return item.element;
-        }));
-        return h("section", null, h("h2", null, title), list);
-    }
-    /** @param {Event[]} events */
-    function draw(events) {
-        const { today, next, past } = groupByDate(events);
-        cards.clear();
-        const nothing = h("div", { class: "card empty" }, h("p", null, "There are no events today."),
-            events.length === 0 && h("p", null, h("a", { class: "button primary", href: staffUrl("new") },
-                "Create your first event")));
-        const before = past.length > 0 && h("details", { open: today.length + next.length === 0 },
-            h("summary", null, `Past events (${past.length})`),
-            part("", past));
-        fill(body, h("h1", null, day(Date.now())), today.length > 0 ? part("Today", today, true) : nothing,
-            part("Upcoming", next), before);
-        for (const heading of body.querySelectorAll("h2:empty")) heading.remove();
-    }
-    async function refresh() {
-        /** @type {Event[]} */
-        const events = await readAll("/v1/events");
-        const now = events.map((event) => `${event.event} ${dateAndTime(startOf(event))} ${titleOf(event)}`).join("\n")
-            + day(Date.now());
-        if (now !== drawnEvents) draw(events);
-        drawnEvents = now;
-        for (const event of events) cards.get(event.event)?.update(event);
-        if (polls++ % POLLS_PER_REVENUE_UPDATE === 0) {
-            for (const event of events.filter((one) => isToday(one))) {
-                revenueOf(event).then((sum) => {
-                    const place = cards.get(event.event)?.revenue;
-                    if (place) place.textContent = sum ?? "";
-                }, () => {});
+    const today = eventList(true), upcoming = eventList(false), empty = h("div", { class: "card empty" });
+    const todaySection = h("section", null, h("h2", null, t("today")), today.element);
+    const upcomingSection = h("section", null, h("h2", null, t("upcoming")), upcoming.element);
+    let searched = "";
+    const past = pastEvents(() => searched);
+    const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-event"),
+        filter: (title) => ({ from: startOfToday(), title: title || undefined }),
+        draw(events, title) {
+            today.show(events.filter((event) => isToday(event)));
+            upcoming.show(events.filter((event) => !isToday(event)));
+            todaySection.hidden = today.element.hidden;
+            upcomingSection.hidden = upcoming.element.hidden;
+            empty.hidden = events.length > 0;
+            if (title !== searched || !empty.hasChildNodes()) {
+                searched = title;
+                fill(empty, h("p", null, t(title ? "none-found" : "none-upcoming")), !title && can("add-event")
+                    && h("p", null, h("a", { class: "button primary", href: staffUrl("productions") }, t("add-production"))));
+                past.load();
             }
-        }
-    }
-    await refresh();
-    return { title: "Events", element: body, close: poll(POLL_MS, refresh) };
+        } });
+    await pages.load();
+    return { title: t("nav-events"), close: poll(POLL_MS, pages.load), element: h("div", { class: "stack wide-gap events" },
+        h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search), empty, todaySection, upcomingSection,
+        pages.more, past.element) };
 }

@@ -1,63 +1,95 @@
 /* An event's waiting list, in queue order. The node automatically offers seats to these customers as they become available. */
 import { fill, h } from "../../shared/dom.js";
+import { actionButton, focusFault, phoneFault, textField } from "../counter/fields.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
-import { plural, shortTime, titleOf } from "../data/words.js";
-import { eventHeaderWithCounts, totals } from "../parts/event_bar.js";
+import { hasTicketCodes } from "../data/code.js";
+import { contactOf, nameOf, newCustomer, placeNames, shortTime, titleOf } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
+import { eventHeaderWithCounts } from "../parts/event_bar.js";
 import { staffUrl, poll } from "../parts/go.js";
 import { runAction, confirmDialog } from "../parts/problem.js";
 import { tableRow, dataTable } from "../parts/table.js";
 
-/** @type {import("../parts/table.js").Column[]} */
-const COLUMNS = [["Customer"], ["Position", "number wide"], ["Seats"], ["Joined"], ["", "number"]];
+/** @typedef {import("../data/ask.js").Order} Order */
+
+const t = useWords("events");
+useStyles("counter");
+
+const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100;
+
+/** Returns the arguments of `wait` that identify a customer. While a node runs a version that cannot store contact details, they
+ * are written into the customer ID.
+ * @param {string} name @param {string} phone */
+async function customerArguments(name, phone) {
+    if (await hasTicketCodes()) return { customer: newCustomer(), name, phone: phone || undefined };
+    return { customer: `${name} ${phone}`.trim().replace(/[\s:*=/,]+/g, "_") };
+}
+
+/** Returns the form that adds a customer. @param {string} event @param {() => Promise<void>} added */
+function joinForm(event, added) {
+    const name = textField("customer", t("name"), { maxlength: 200 }, (text) => text ? "" : t("wait-name-fault"));
+    const phone = textField("phone", t("phone"), { type: "tel", maxlength: 40 }, phoneFault);
+    const count = textField("count", t("seat-count"), { type: "number", min: 1, value: "2" },
+        (text) => /^[1-9]\d*$/.test(text) ? "" : t("count-fault"));
+    const add = h("button", { class: "primary" }, t("wait-add")), errorSlot = h("div");
+    const form = h("form", { class: "card stack", novalidate: true, onsubmit(/** @type {Event} */ submitted) {
+        submitted.preventDefault();
+        for (const field of [name, phone, count]) field.validate();
+        if (focusFault(form)) return;
+        void runAction(add, errorSlot, async () => {
+            await runCommand("usher:wait", { event, count: Number(count.input.value),
+                ...await customerArguments(name.input.value.trim(), phone.input.value.trim()) });
+            name.input.value = phone.input.value = "";
+            name.input.focus();
+            await added();
+        });
+    } }, h("div", { class: "form-grid" }, name.element, phone.element, count.element), errorSlot,
+    h("div", { class: "actions" }, add));
+    return form;
+}
+
+/** Returns a note about seats that are held for a customer from the list, whom staff may need to call.
+ * @param {Order} order @param {string} event */
+function offerNote(order, event) {
+    return h("p", { class: "note" }, h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },
+        h("bdi", null, nameOf(order))), " ", contactOf(order).phone, h("span", { class: "below" },
+        t("wait-offer", { seats: placeNames(order.seats), time: shortTime(order.expires_at ?? 0) })));
+}
 
 /** @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
-    const event = await fetchEvent(id), body = h("tbody"), errorSlot = h("div"),
-        count = h("p", { class: "soft", role: "status" });
-    const table = dataTable(COLUMNS, body);
+    /** @type {import("../parts/table.js").Column[]} */
+    const columns = [[t("name")], [t("position"), "number wide"], [t("seats")], [t("joined"), "wide"], ["", "number"]];
+    const event = await fetchEvent(id), body = h("tbody"), errorSlot = h("div"), offers = h("div", { class: "stack" });
+    const summary = h("p", { class: "soft", role: "status" }), table = dataTable(columns, body);
+    let shown = "";
 
     /** @param {any} wait */
     function rowOf(wait) {
-        const button = h("button", { class: "danger quiet", "aria-label": `Remove ${wait.customer}` }, "Remove");
-        button.onclick = () => runAction(button, errorSlot, async () => {
-            if (!await confirmDialog(`Remove ${wait.customer} from the waiting list?`, "Remove", { danger: true })) return;
-            await runCommand("unwait", { event: id, customer: wait.customer });
-            await refresh();
-        });
-        return tableRow(COLUMNS, [h("bdi", null, wait.customer), wait.place,
-            plural(wait.count, "seat") + (wait.category ? `, ${wait.category}` : ""),
-            shortTime(wait.since), button]);
+        const name = nameOf(wait);
+        const remove = actionButton({ class: "danger quiet", "aria-label": `${t("remove")} ${name}` }, t("remove"), errorSlot,
+            async () => {
+                if (!await confirmDialog(t("wait-remove", { name }), t("remove"), { danger: true })) return;
+                await runCommand("unwait", { event: id, customer: wait.customer });
+                await refresh();
+            });
+        return tableRow(columns, [[h("bdi", null, name), h("small", { class: "below" }, contactOf(wait).phone)], wait.place,
+            [wait.count, wait.category].filter(Boolean).join(", "), shortTime(wait.since), remove]);
     }
     async function refresh() {
-        const list = await fetchAll("waits", { event: id }, 1000);
-        const wanted = plural(list.reduce((sum, one) => sum + one.count, 0), "seat");
-        count.textContent = list.length === 0
-            ? "The waiting list is empty. Customers who join here or in the shop are offered seats as they become available."
-            : `${plural(list.length, "customer")} ${list.length === 1 ? "is" : "are"} waiting for ${wanted}.`;
+        const [list, holds] = await Promise.all([fetchAll("waits", { event: id }, WAITS_MAX),
+            runCommand("orders", { event: id, status: "held", limit: HOLDS_MAX })]);
+        const offered = holds.filter((/** @type {Order} */ order) => order.metadata?.waited_since);
+        if (shown === JSON.stringify([list, offered])) return; // Drawing the rows again would lose the focus.
+        shown = JSON.stringify([list, offered]);
+        summary.textContent = list.length === 0 ? t("wait-empty") : t("wait-summary", { count: list.length,
+            seats: list.reduce((sum, one) => sum + one.count, 0) });
         table.hidden = list.length === 0;
         fill(body, list.map(rowOf));
+        fill(offers, offered.map((/** @type {Order} */ order) => offerNote(order, id)));
     }
-    const customer = h("input", { id: "customer", required: true, autocomplete: "off", pattern: "[^\\s:*=\\/,]+",
-        title: "A customer ID without spaces" });
-    const seats = h("input", { id: "count", type: "number", min: 1, value: "2" });
-    const add = h("button", { class: "primary" }, "Add to waiting list");
-    const form = h("form", { class: "card line fields", onsubmit(/** @type {Event} */ submitted) {
-        submitted.preventDefault();
-        void runAction(add, errorSlot, async () => {
-            const response = await runCommand("wait",
-                { event: id, customer: customer.value, count: Math.trunc(Number(seats.value)) });
-            fill(errorSlot, response.order && h("p", { class: "note", role: "status" },
-                `Seats are now held for ${customer.value}: `,
-                h("a", { href: `${staffUrl("events", id)}?order=${encodeURIComponent(response.order)}` },
-                    response.seats.map((/** @type {any} */ place) => place.seat).join(", ")), "."));
-            customer.value = "";
-            await refresh();
-        });
-    } }, h("label", null, "Customer", customer), h("label", null, "Number of seats", seats), add);
     await refresh();
-    return { wide: true, title: `${titleOf(event)}: waiting list`, close: poll(5000, refresh),
-        element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "waiting"),
-        totals(event).free > 0 && h("p", { class: "note" },
-            `${plural(totals(event).free, "seat")} ${totals(event).free === 1 ? "is" : "are"} available.`),
-        errorSlot, count, table, form) };
+    return { wide: true, title: `${titleOf(event)}: ${t("tab-waiting")}`, close: poll(POLL_MS, refresh),
+        element: h("div", { class: "stack" }, eventHeaderWithCounts(event, "waiting"), offers, joinForm(id, refresh), errorSlot,
+            summary, table) };
 }

@@ -58,6 +58,7 @@ export default {
     "downloaded": "{name} wurde heruntergeladen.",
 
     "event-name": "Vorstellung {event}",
+    "erased-customer": "Gelöschter Kunde",
     "counter-sale": "Kassenverkauf",
     "count-sold": "verkauft",
     "count-held": "reserviert",

@@ -59,6 +59,7 @@ export default {
     "downloaded": "{name} was downloaded.",
 
     "event-name": "Event {event}",
+    "erased-customer": "Erased customer",
     "counter-sale": "Counter sale",
     "count-sold": "sold",
     "count-held": "held",

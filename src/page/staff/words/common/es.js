@@ -58,6 +58,7 @@ export default {
     "downloaded": "Se descargó {name}.",
 
     "event-name": "Función {event}",
+    "erased-customer": "Cliente borrado",
     "counter-sale": "Venta en taquilla",
     "count-sold": "vendidas",
     "count-held": "reservadas",

@@ -58,6 +58,7 @@ export default {
     "downloaded": "{name} a été téléchargé.",
 
     "event-name": "Séance {event}",
+    "erased-customer": "Client effacé",
     "counter-sale": "Vente au guichet",
     "count-sold": "vendues",
     "count-held": "réservées",

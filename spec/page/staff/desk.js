@@ -1,0 +1,307 @@
+/* Browser scenes for the counter, the door's payments and the customer pages. Except for the seat map, which has its own
+ * scenes, every control is operated with the keyboard. */
+const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
+
+const HOUR = 3600000;
+
+/** Adds this file's helpers to a scene's tools. */
+function desk(tools) {
+    /** Runs a command and fails if it is rejected. */
+    async function must(name, values) {
+        const response = await tools.command(name, values);
+        assert.equal(response.code, undefined, JSON.stringify(response));
+        return response;
+    }
+    return { ...tools, must,
+        show: (id, title, hours, more) => must("add-event", { id, chart: "hall", currency: "GBP", ...more,
+            attributes: { title, start: Date.now() + hours * HOUR } }),
+        async visit(path, options) {
+            const page = await tools.buyer(options);
+            await tools.open(page, path);
+            return page;
+        },
+        /** Returns an order's payments and refunds as text such as "payment cash 4350". */
+        moneyOf: async (order) => (await must("ledger", { order })).filter(({ kind }) => kind === "payment" || kind === "refund")
+            .map(({ kind, method, amount }) => `${kind} ${method} ${amount}`),
+    };
+}
+
+async function select(page, ...labels) {
+    for (const label of labels) await page.getByRole("gridcell", { name: `${label},` }).press("Enter");
+}
+/** Presses a button as soon as it is enabled. */
+const press = (scope, name) => scope.getByRole("button", { name, exact: true, disabled: false }).press("Enter");
+const follow = (scope, name) => scope.getByRole("link", { name }).first().press("Enter");
+const choose = (page, name) => page.getByRole("radio", { name, exact: true }).press("Space");
+const heading = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
+const shownOrder = (page) => page.locator(".order-head .id").textContent();
+
+async function startCheckIn(visit, event) {
+    const page = await visit("/staff/door");
+    await page.getByLabel("Event").selectOption(event);
+    await press(page, "Start check-in");
+    return page;
+}
+async function lookUp(page, text) {
+    await page.getByLabel("Ticket, seat or name").fill(text);
+    await page.keyboard.press("Enter");
+}
+
+exports.sells = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("dinner", "Dinner <i>with</i> Friends", 3, { rules: "dinner" });
+    const page = await visit("/staff/events/dinner");
+    await select(page, "Stalls-A1");
+    await page.getByLabel("Meal").selectOption("fish");
+    await select(page, "Stalls-A2");
+    await page.getByLabel("Ticket type for Stalls-A2").selectOption("child");
+    await page.getByLabel("Name").fill("Ina <b>Burg</b>");
+    await page.getByText("Voucher or promo code").press("Enter");
+    await page.getByLabel("Code", { exact: true }).fill("WINTER");
+    await page.locator(".panel").getByText(/WINTER/).waitFor();
+    await page.getByLabel("Code", { exact: true }).fill("SPRING");
+    await choose(page, "Card");
+    await press(page, "Sell 2 for £59.70");
+    await page.locator("select:focus[aria-invalid=true]").selectOption("tofu"); // The second ticket still needs an answer.
+    await inspect(page, "counter-sale");
+    await press(page, "Sell 2 for £59.70");
+    await heading(page, "Ina <b>Burg</b>");
+    const id = await shownOrder(page);
+    assert.deepEqual(await moneyOf(id), ["payment card 5970"]);
+    assert.deepEqual((await must("order", { order: id })).ticket_answers, [{ meal: "fish" }, { meal: "tofu" }]);
+
+    await press(page, "Edit details");
+    await page.getByLabel("Name").fill("Ina <b>Berg</b>");
+    await page.keyboard.press("Enter");
+    await heading(page, "Ina <b>Berg</b>");
+    await page.getByText("Stalls, Row A, seat 2 (child)").waitFor();
+    await inspect(page, "counter-order");
+    await follow(page, "Print tickets");
+    await page.locator(".ticket").getByText("Stalls, Row A, seat 1").waitFor();
+    await inspect(page, "counter-tickets");
+
+    await page.goto("/staff/events/dinner");
+    await select(page, "Balcony-A1");
+    await page.getByLabel("Meal").selectOption("fish");
+    await choose(page, "Comp");
+    await press(page, "Issue 1 comp");
+    assert.deepEqual(await moneyOf(await shownOrder(page)), ["payment comp 2650"]);
+
+    const german = await visit("/staff/events/dinner", { locale: "de-DE" });
+    await select(german, "Stalls-B1");
+    await german.getByRole("button", { name: /^1 für 43,50\s£ verkaufen$/ }).waitFor();
+};
+
+exports.reserves = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("phone", "The Seagull", 2);
+    const page = await visit("/staff/events/phone");
+    await select(page, "Stalls-A13", "Stalls-A14", "Stalls-A15");
+    await choose(page, "Reserve");
+    await press(page, "Reserve 3 seats");
+    await page.locator("#name:focus[aria-invalid=true]").fill("Ann Lee");
+    await page.getByLabel("Phone").fill("020 7946 0000");
+    await page.getByLabel("Reserved until").fill(`${new Date().getFullYear() + 1}-07-01T18:00`);
+    await inspect(page, "counter-reserve");
+    await press(page, "Reserve 3 seats");
+    await heading(page, "Ann Lee");
+    const id = await shownOrder(page), order = await must("order", { order: id });
+    assert.deepEqual([order.status, order.contact, order.expires_at],
+        ["held", { name: "Ann Lee", phone: "020 7946 0000" }, Date.UTC(new Date().getFullYear() + 1, 6, 1, 17)]);
+
+    const other = await must("sell", { event: "phone", customer: "bo", seats: ["Balcony-A13"], unpaid: true, name: "Bo <i>" });
+    const door = await startCheckIn(visit, "phone");
+    await lookUp(door, "a13");
+    await door.getByRole("link", { name: "Bo <i> Balcony, Row A, seat 13" }).waitFor();
+    await inspect(door, "door-matches");
+    await follow(door, "Ann Lee Stalls, Row A, seat 13");
+    await heading(door, "Collect £130.50");
+    await inspect(door, "door-collect");
+    await press(door, "Paid in cash");
+    await heading(door, "Admit 3");
+    await inspect(door, "door-admit");
+    assert.deepEqual(await moneyOf(id), ["payment cash 13050"]);
+
+    await lookUp(door, (await must("tickets", { order: other.order })).tickets[0].code);
+    await heading(door, "Collect £26.50");
+    await press(door, "Paid by card");
+    await heading(door, "Admit 1");
+    await door.getByText("Balcony, Row A, seat 13").waitFor();
+    assert.deepEqual(await moneyOf(other.order), ["payment card 2650"]);
+};
+
+exports.exchanges = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("first", "Hamlet", 24);
+    await show("second", "Hamlet", 48);
+    const { order } = await must("sell", { event: "first", customer: "ed", seats: ["Balcony-A1", "Balcony-A2"], method: "card",
+        name: "Ed Park" });
+    const page = await visit(`/staff/orders/${order}`);
+    await press(page, "Change date");
+    await page.locator(".dates a").waitFor();
+    await inspect(page, "counter-dates");
+    await page.locator(".dates a").press("Enter");
+    await page.getByText("The price stays the same.").waitFor(); // The same seats are preselected.
+    await select(page, "Stalls-B1", "Stalls-B2");
+    await page.getByText("Collect £34.00").waitFor();
+    await inspect(page, "counter-exchange");
+    await press(page, "Exchange");
+    await heading(page, "Ed Park");
+
+    await press(page, "Change date");
+    await page.locator(".dates a").press("Enter");
+    await page.waitForURL(/events\/first/);
+    await page.getByText("The price stays the same.").waitFor();
+    await select(page, "Balcony-B1");
+    await page.getByText("Refund £17.00").waitFor();
+    await choose(page, "Cash");
+    await press(page, "Exchange");
+    await heading(page, "Ed Park");
+    assert.deepEqual(await moneyOf(order), ["payment card 5300", "payment cash 3400", "refund cash 1700"]);
+    assert.deepEqual((await must("order", { order })).seats.map((place) => place.event), ["first", "first"]);
+
+    await press(page, "Admit 2");
+    await page.getByText(/^2 of 2 checked in/).waitFor();
+    await press(page, "Change date");
+    await page.getByRole("alert").getByText("already been checked in").waitFor();
+};
+
+exports.overrides = async (tools) => {
+    const { visit, buyer, open, must, show } = desk(tools);
+    await show("filmed", "Macbeth", 5);
+    const { key } = await must("key", { action: "create", name: "cara", staff_role: "cashier" });
+    const cashier = await buyer({ phone: true, extraHTTPHeaders: { Authorization: `Bearer ${key}` } });
+    await open(cashier, "/staff/events/filmed");
+    await select(cashier, "Stalls-C1");
+    const hint = await cashier.getByRole("alert").getByText("Offer row B instead").boundingBox();
+    assert.ok(hint.y >= 0 && hint.y + hint.height <= cashier.viewportSize().height, "the hint is on the screen");
+    assert.equal(await cashier.getByRole("button", { name: /Override|Close/ }).count(), 0);
+    await select(cashier, "Stalls-C1", "Stalls-B1");
+    await press(cashier, "Sell 1 for £43.50");
+    await heading(cashier, "Counter sale");
+
+    const page = await visit("/staff/events/filmed");
+    await select(page, "Stalls-C1");
+    await page.getByRole("alert").getByText("is kept for the camera").waitFor();
+    await inspect(page, "counter-rejected");
+    await press(page, "Override the rule");
+    await page.getByLabel("Reason").fill("no <b>filming</b> tonight");
+    await page.keyboard.press("Enter");
+    await press(page, "Sell 1 for £43.50");
+    const id = await shownOrder(page), audit = JSON.stringify(await must("audit", { kind: "override" }));
+    assert.ok(audit.includes(id) && audit.includes("filming"), audit);
+};
+
+exports.keeps = async (tools) => {
+    const { visit, must, show } = desk(tools);
+    await show("house", "King Lear", 30);
+    const page = await visit("/staff/events/house");
+    await select(page, "Stalls-D1", "Stalls-D2");
+    await press(page, "House seats");
+    await page.getByLabel("Release this many hours").fill("1.5");
+    await inspect(page, "counter-house");
+    await press(page, "Keep 2 house seats");
+    await page.getByText("House seats are kept at 1 date.").waitFor();
+    assert.deepEqual((await must("house-seats", { event: "house" })).map((one) => one.release_ms), [1.5 * HOUR, 1.5 * HOUR]);
+
+    await press(page, "Close online sales");
+    await page.getByText("Online sales are closed.").waitFor();
+    await inspect(page, "counter-start");
+    await page.getByRole("gridcell", { name: /^Stalls-D1,.*blocked/ }).press("Enter");
+    await page.getByText(/^House seat until/).waitFor();
+    await press(page, "Sell or reserve");
+    await press(page, "Sell 1 for £43.50");
+    await heading(page, "Counter sale");
+
+    await follow(page, "Waiting list");
+    await page.getByLabel("Name").fill("Mary <u>Ann</u> Evans");
+    await page.getByLabel("Phone").fill("0123 456");
+    await page.getByLabel("Number of seats").fill("20");
+    await page.keyboard.press("Enter");
+    await page.getByRole("rowheader", { name: "Mary <u>Ann</u> Evans 0123 456" }).waitFor();
+    await inspect(page, "waiting");
+};
+
+exports.finds = async (tools) => {
+    const { visit, must, show } = desk(tools);
+    for (let i = 0; i < 13; i++) await show(`near-${i}`, "Matinee", 100 + i);
+    await show("far", "Far <b>Away</b>", 40000);
+    const book = async (customer, seat, metadata, event = "far") =>
+        (await must("book", { event, customer, seats: [`Stalls-${seat}`], metadata })).order;
+    const ines = await book("c1", "A1", { name: "Inés Muñoz" }), jorg = await book("c2", "A2", { name: "Jörg Weiß" });
+    const brien = await book("c3", "A3", { name: "Pat O’Brien" }), gone = await book("c4", "A4", { name: "Gus Gone" });
+    const ann = await book("c5", "A5", { name: "Ann <i>Example</i>", email: "ann@xn--bcher-kva.example" });
+    const again = await book("c6", "A6", { name: "A. Example", email: "Ann@bücher.example" }, "near-1");
+    const namesake = await book("c7", "A7", { name: "Jo Example", email: "joann@bücher.example" });
+    await must("cancel", { order: gone });
+    const page = await visit("/staff/customers");
+    for (const [text, order] of [["munoz ines", ines], ["weiss jorg", jorg], ["o'brien", brien], ["obrien", brien],
+        ["gus gone", gone], ["ann@xn--bcher-kva.example", again], ["ann@bücher.example", ann]]) {
+        await page.getByRole("searchbox").fill(text);
+        await page.keyboard.press("Enter");
+        await page.getByRole("row", { name: order }).waitFor();
+    }
+    await inspect(page, "customers-search");
+    await follow(page, "Ann <i>Example</i>");
+    await heading(page, "2 orders");
+    await page.getByRole("link", { name: "Far <b>Away</b>" }).waitFor();
+    assert.equal(await page.getByRole("button", { name: "Resend tickets" }).count(), 0, "no plugin sends mail");
+    await inspect(page, "customer");
+    await press(page, "Erase personal data");
+    await press(page.getByRole("dialog"), "Erase");
+    await page.getByText("personal data was erased").waitFor();
+    assert.deepEqual((await must("search", { text: ["bücher.example"] })).map((row) => row.order), [namesake]);
+};
+
+exports.pages = async (tools) => {
+    const { visit, must, show } = desk(tools);
+    for (let i = 0; i < 35; i++) await Promise.all([show(`old-${i}`, "Old", -100 - i), show(`new-${i}`, "New", 500 + i)]);
+    await show("last", "Finale", 90000);
+    const page = await visit("/staff");
+    assert.equal(await page.locator(".show").count(), 30);
+    await inspect(page, "events");
+    await press(page, "Show more");
+    await page.locator(".show").nth(30).waitFor();
+    await page.getByLabel("Find an event").fill("fina");
+    await page.getByRole("link", { name: "Finale" }).waitFor();
+    await page.getByLabel("Find an event").fill("old");
+    await page.getByText("Past events", { exact: true }).press("Enter");
+    await page.getByRole("link", { name: "Old" }).nth(29).waitFor();
+
+    await page.goto("/staff/door");
+    await page.getByText("Not in the list?").press("Enter");
+    assert.equal(await page.locator("#event option").count(), 20);
+    await page.getByLabel("Filter the list").fill("finale");
+    await page.getByLabel("Event").selectOption("last");
+    await inspect(page, "door-start");
+
+    const seats = [..."ABDEF"].flatMap((row) => Array.from({ length: 16 }, (_, i) => `Stalls-${row}${i + 1}`))
+        .concat([..."AB"].flatMap((row) => Array.from({ length: 16 }, (_, i) => `Balcony-${row}${i + 1}`)));
+    await Promise.all(seats.map((seat, i) => must("sell", { event: "last", customer: `p${i}`, seats: [seat], name: `Guest ${i}`,
+        ...i % 7 ? { method: "cash" } : { unpaid: true } })));
+    await page.goto("/staff/events/last/list");
+    await page.getByText("Bookings: 112").waitFor();
+    assert.equal(await page.getByRole("rowheader").count(), 100);
+    await page.getByLabel("Sort order").selectOption("name");
+    await page.getByRole("rowheader").nth(111).waitFor();
+    await page.getByLabel("Filter orders").fill("b16");
+    await page.getByRole("rowheader").nth(2).waitFor({ state: "detached" });
+    assert.deepEqual(await page.getByRole("rowheader").allTextContents(), ["Guest 31", "Guest 111"]);
+    await inspect(page, "orders");
+};
+
+exports.resends = async (tools) => {
+    const { visit, show } = desk(tools);
+    await show("mailed", "Othello", 6);
+    const page = await visit("/staff/events/mailed");
+    await select(page, "Stalls-A1");
+    await page.getByText("Email and phone").press("Enter");
+    await page.getByLabel("Email", { exact: true }).fill("rita@example.org");
+    await press(page, "Sell 1 for £43.50");
+    await follow(page, "All orders");
+    await heading(page, "1 order");
+    await page.getByRole("button", { name: "Resend tickets" }).press("Enter");
+    await page.getByText("The mail is on its way.").waitFor();
+    await inspect(page, "customer-mail");
+};

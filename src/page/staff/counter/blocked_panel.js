@@ -1,0 +1,69 @@
+/* The panels for blocked seats, and for keeping house seats: seats that are blocked until shortly before each date of a run. */
+import { fill, h } from "../../shared/dom.js";
+import { can } from "../data/access.js";
+import { fetchEvents, runCommand } from "../data/ask.js";
+import { dateAndTime, shortTime, startOf } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { runAction } from "../parts/problem.js";
+import { actionButton, focusFault, panelForm, textField } from "./fields.js";
+
+/** @typedef {import("./counter.js").Desk} Desk */
+/** @typedef {import("./counter.js").Task} Task */
+
+const t = useWords("counter");
+
+/** @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
+export function blockedPanel(desk, { seats }) {
+    const errorSlot = h("div"), list = h("ul", { class: "chosen" }), wholeRun = h("div", { class: "stack" });
+    const { event, attributes } = desk.event, count = seats.length;
+    /** @param {string} command */
+    const unblock = (command) => async () => {
+        await runCommand(command, { event, seats });
+        desk.set({ kind: "start" });
+        desk.announce(t("unblocked", { seats: seats.join(", ") }));
+    };
+    /** @param {{ seat: string, release_at?: number }[]} house The event's house seats. */
+    function draw(house) {
+        const times = new Map(house.map((one) => [one.seat, one.release_at]));
+        fill(list, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)), times.get(label)
+            && h("small", null, t("house-until", { time: shortTime(times.get(label) ?? 0) })))));
+        fill(wholeRun, attributes.production && seats.some((label) => times.has(label)) && can("release-house-seats")
+            ? actionButton({ id: "release-run" }, t("release-run"), errorSlot, unblock("usher:release-house-seats")) : null);
+    }
+    draw([]);
+    void runCommand("usher:house-seats", { event }).then(draw, () => {});
+    return h("div", { class: "stack" }, h("h2", null, t("blocked-seats", { count })), list, errorSlot,
+        desk.hasLedger && h("button", { class: "primary large", id: "sell-blocked",
+            onclick: () => desk.set({ kind: "sale", seats, places: new Map(), unblock: true }) }, t("sell-blocked")),
+        can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")), wholeRun);
+}
+
+/** Returns the note that says how many house seats were kept, and which were already taken.
+ * @param {{ dates: number, skipped: { event: string, seats: string[] }[] }} result */
+async function keptNote({ dates, skipped }) {
+    const events = await fetchEvents(skipped.map((one) => one.event));
+    return h("div", { class: "note", role: "status" }, h("p", null, t("house-kept", { count: dates })),
+        h("ul", { class: "small" }, skipped.map((one) => h("li", null, t("house-skipped", { seats: one.seats.join(", "),
+            date: dateAndTime(startOf(events.get(one.event) ?? {})) })))));
+}
+
+/** @param {Desk} desk @param {Extract<Task, { kind: "house" }>} task */
+export function housePanel(desk, { seats }) {
+    const errorSlot = h("div"), hasRun = desk.event.attributes.production !== undefined;
+    const hours = textField("release", t("house-hours"), { type: "number", min: 0, step: "any", value: "2" },
+        (text) => Number(text) * 60 >= 1 ? "" : t("house-hours-fault"));
+    const allDates = h("input", { type: "checkbox", id: "all-dates", checked: true });
+    const submit = h("button", { class: "primary large", id: "keep" }, t("house-keep", { count: seats.length }));
+    const form = panelForm(() => {
+        hours.validate();
+        return focusFault(form) || runAction(submit, errorSlot, async () => {
+            const result = await runCommand("usher:keep-house-seats", { event: desk.event.event, seats,
+                release: `${Math.round(Number(hours.input.value) * 60)}m`, one_date: !allDates.checked });
+            desk.set({ kind: "start", note: result.already ? null : await keptNote(result) });
+        });
+    }, h("h2", null, t("house-seats")), h("p", { class: "soft" }, t("house-help")),
+    h("ul", { class: "chosen" }, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label))))), hours.element,
+    hasRun && h("label", { class: "choice" }, allDates, t("house-all-dates")), errorSlot, submit,
+    h("button", { type: "button", id: "back", onclick: () => desk.set({ kind: "sale", seats, places: new Map() }) }, t("back")));
+    return form;
+}

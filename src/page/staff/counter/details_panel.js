@@ -1,0 +1,31 @@
+/* The panel that corrects an order's contact details, and the deadline of a reservation. */
+import { h } from "../../shared/dom.js";
+import { runCommand } from "../data/ask.js";
+import { contactOf, localInput } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { runAction } from "../parts/problem.js";
+import { contactFields, deadlineField, focusFault, panelForm } from "./fields.js";
+
+const t = useWords("counter");
+
+/** @param {import("./counter.js").Desk} desk @param {Extract<import("./counter.js").Task, { kind: "details" }>} task */
+export function detailsPanel(desk, { order }) {
+    const before = contactOf(order), details = { ...before }, contact = contactFields(details), errorSlot = h("div");
+    const expiry = order.status === "held" ? localInput(order.expires_at ?? 0) : "", deadline = deadlineField(expiry);
+    const submit = h("button", { class: "primary large", id: "save" }, t("save"));
+    async function save() {
+        const changes = Object.entries(details).filter(([key, value]) => value !== before[/** @type {"name"} */ (key)]);
+        const id = order.order;
+        let now = order;
+        if (changes.length > 0) now = await runCommand("usher:set-contact", { order: id, ...Object.fromEntries(changes) });
+        if (deadline.input.value !== expiry) now = await runCommand("usher:extend", { order: id, until: deadline.read() });
+        await desk.showOrder(now, t("saved"));
+    }
+    const form = panelForm(() => {
+        contact.validate();
+        if (deadline.input.value !== expiry) deadline.validate();
+        return focusFault(form) || runAction(submit, errorSlot, save);
+    }, h("h2", null, t("edit-details")), contact.name, contact.email, contact.phone, expiry ? deadline.element : null, errorSlot,
+    submit, h("button", { type: "button", id: "back", onclick: () => desk.showOrder(order) }, t("back")));
+    return form;
+}

@@ -1,0 +1,102 @@
+/* Form controls that the counter's panels share: contact details, the payment method and the deadline of a reservation. */
+import { h, setAttribute } from "../../shared/dom.js";
+import { tabStore } from "../../shared/storage.js";
+import { localInput, localStart } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { runAction } from "../parts/problem.js";
+
+/** @typedef {import("../../shared/dom.js").Child} Child */
+/** @typedef {{ name: string, email: string, phone: string }} Details */
+
+const t = useWords("counter");
+
+const METHOD_KEY = "usher-method";
+const RESERVATION_MS = 3 * 24 * 3600000, PICKUP_MS = 30 * 60000;
+
+/** Returns a button that runs an action and shows its error in `errorSlot`.
+ * @param {Record<string, any>} attributes @param {string} label @param {Element} errorSlot @param {() => Promise<void>} work */
+export function actionButton(attributes, label, errorSlot, work) {
+    const button = h("button", { type: "button", ...attributes }, label);
+    button.onclick = () => runAction(button, errorSlot, work);
+    return button;
+}
+
+/** Returns a form whose submission calls `submit` instead of loading a page.
+ * @param {() => unknown} submit @param {...(Child|Child[])} children */
+export function panelForm(submit, ...children) {
+    return h("form", { class: "stack", novalidate: true, onsubmit(/** @type {Event} */ event) {
+        event.preventDefault();
+        void submit();
+    } }, ...children);
+}
+
+/** Creates a labelled input whose error appears below it. `faultOf` returns the error for a value, or "" if it is valid.
+ * @param {string} id @param {string} label @param {Record<string, any>} attributes @param {(value: string) => string} faultOf */
+export function textField(id, label, attributes, faultOf) {
+    const fault = h("span", { class: "fault", id: `${id}-fault`, hidden: true });
+    const input = h("input", { id, autocomplete: "off", "aria-describedby": fault.id, ...attributes });
+    function validate() {
+        const message = faultOf(input.value.trim());
+        setAttribute(input, "aria-invalid", message ? "true" : null);
+        Object.assign(fault, { textContent: message, hidden: !message });
+    }
+    input.addEventListener("input", () => { if (!fault.hidden) validate(); });
+    return { input, validate, element: h("div", null, h("label", null, label, input), fault) };
+}
+
+/** Moves the focus to the first invalid field in `form`, and returns whether there is one. @param {Element} form */
+export function focusFault(form) {
+    const invalid = form.querySelector("[aria-invalid=true]");
+    if (!(invalid instanceof HTMLElement)) return false;
+    invalid.closest("details")?.setAttribute("open", "");
+    invalid.focus({ preventScroll: true });
+    invalid.scrollIntoView({ block: "center" });
+    return true;
+}
+
+/** Returns the error for a phone number, or "". @param {string} text */
+export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\d.*\d.*\d/.test(text) ? "" : t("phone-fault");
+
+/** Creates the fields for a customer's name, email address and phone number. They keep `details` up to date.
+ * @param {Details} details @param {() => boolean} [needsName] */
+export function contactFields(details, needsName = () => false) {
+    /** @param {keyof Details} key @param {Record<string, any>} attributes @param {(value: string) => string} faultOf */
+    const field = (key, attributes, faultOf) => textField(key, t(key), { ...attributes, value: details[key],
+        oninput(/** @type {any} */ event) { details[key] = event.target.value.trim(); } }, faultOf);
+    const name = field("name", { maxlength: 200 }, (text) => !text && needsName() ? t("name-fault") : "");
+    const email = field("email", { inputmode: "email", autocapitalize: "none", maxlength: 254 },
+        (text) => !text || /^[^\s@]+@[^\s@]+\.[^\s@]+$/.test(text) ? "" : t("email-fault"));
+    const phone = field("phone", { type: "tel", maxlength: 40 }, phoneFault);
+    return { name: name.element, email: email.element, phone: phone.element,
+        validate: () => [name, email, phone].forEach((one) => one.validate()) };
+}
+
+/** Returns "cash" or "card", whichever was chosen last in this tab. */
+export const usualMethod = () => tabStore.getItem(METHOD_KEY) ?? "cash";
+
+/** Returns a row of radio buttons for the payment method.
+ * @param {string} legend @param {[value: string, label: string][]} choices @param {string} chosen
+ * @param {(method: string) => void} changed */
+export function methodChoice(legend, choices, chosen, changed) {
+    return h("fieldset", { class: "methods" }, h("legend", { class: "unseen" }, legend), choices.map(([value, label]) =>
+        h("label", null, h("input", { type: "radio", name: "method", id: `method-${value}`, value, checked: value === chosen,
+            onchange() {
+                if (value === "cash" || value === "card") tabStore.setItem(METHOD_KEY, value);
+                changed(value);
+            } }), h("span", null, label))));
+}
+
+/** Returns the usual deadline of a reservation: in three days, but at the latest half an hour before the event starts.
+ * @param {number|undefined} startsAt */
+export function usualDeadline(startsAt) {
+    const now = Date.now();
+    return localInput(Math.max(now + PICKUP_MS, Math.min(now + RESERVATION_MS, (startsAt ?? Infinity) - PICKUP_MS)));
+}
+
+/** Creates the field for a reservation's deadline, in the venue's time zone. `read` returns the argument `until`.
+ * @param {string} value The value of a datetime-local input. */
+export function deadlineField(value) {
+    const field = textField("until", t("until"), { type: "datetime-local", value },
+        (text) => text > localInput(Date.now()) ? "" : t("until-fault"));
+    return { ...field, read: () => localStart(field.input.value).start };
+}

@@ -1,0 +1,50 @@
+/* The venue's questions in a counter sale. They use the shop's fields, which are loaded only if the event has questions. */
+import { h } from "../../shared/dom.js";
+import { loadTranslations } from "../../shared/text.js";
+import { runCommand } from "../data/ask.js";
+import { LANGUAGES, useWords } from "../parts/assets.js";
+
+/** @typedef {import("../../shop/fields.js").Question} Question */
+/** @typedef {import("../../shop/fields.js").Answer} Answer */
+/** An event's questions, and the function that creates the field for one.
+ * @typedef {{ list: Question[], field: typeof import("../../shop/fields.js").questionField }} Questions */
+
+const t = useWords("counter");
+
+/** Fetches an event's questions. Returns null if it has none. @param {string} event @returns {Promise<Questions|null>} */
+export async function loadQuestions(event) {
+    const list = await runCommand("usher:questions", { event });
+    if (list.length === 0) return null;
+    const [{ questionField }] = await Promise.all([import("../../shop/fields.js"),
+        loadTranslations(Object.keys(LANGUAGES), (language) => import(`../../shop/words/${language}.js`))]);
+    return { list, field: questionField };
+}
+
+/** Creates the fields for the questions about an order and about each of its tickets.
+ * @param {Questions} questions
+ * @param {{ key: string, name: string }[]} tickets The key identifies a ticket while the selection changes.
+ * @param {Map<string, Answer>} saved The answers so far, which the fields keep up to date.
+ * @param {string|null} currency @param {() => void} changed */
+export function questionFields(questions, tickets, saved, currency, changed) {
+    /** @param {"order"|"ticket"} per @param {string} owner */
+    const fieldsFor = (per, owner) => questions.list.filter((question) => question.per === per).map((question) => {
+        const key = `${owner}/${question.name}`, field = questions.field(question, saved.get(key), currency);
+        field.input.addEventListener("change", () => {
+            field.validate(false);
+            saved.set(key, field.read() ?? null);
+            changed();
+        });
+        return field;
+    });
+    const ofOrder = fieldsFor("order", ""), ofTickets = tickets.map((ticket) => fieldsFor("ticket", ticket.key));
+    const answersOf = (/** @type {typeof ofOrder} */ fields) => Object.fromEntries(fields.map((one) => [one.name, one.read()]));
+    return {
+        element: h("div", { class: "stack" }, ofOrder.map((field) => field.element),
+            ofTickets.map((fields, i) => fields.length > 0 && h("fieldset", { class: "stack ticket-questions" },
+                h("legend", null, t("ticket-of-seat", { number: i + 1, seat: tickets[i].name })),
+                fields.map((field) => field.element)))),
+        validate: () => [...ofOrder, ...ofTickets.flat()].forEach((field) => field.validate(true)),
+        /** Returns the argument `answers`. */
+        read: () => ({ ...answersOf(ofOrder), ...ofTickets[0]?.length > 0 && { tickets: ofTickets.map(answersOf) } }),
+    };
+}

@@ -1,0 +1,54 @@
+/* What the counter shows about a request before it is sent: its price, or the rule that rejects it. A manager can override
+ * that rule. */
+import { Problem } from "../../shared/api.js";
+import { h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { can } from "../data/access.js";
+import { useWords } from "../parts/assets.js";
+import { focusFault, textField } from "./fields.js";
+
+const t = useWords("counter");
+
+/** Returns a table with the price breakdown of an order.
+ * @param {import("../data/ask.js").Line[]} lines @param {string|null} currency */
+export function priceLines(lines, currency) {
+    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr", null,
+        h("td", null, line.text ?? [line.category, line.type].filter((word) => word && word !== "default").join(", ")),
+        h("td", { class: "number" }, line.count > 1 || !line.text ? `${line.count} × ${money(line.price, currency)}` : ""),
+        h("td", { class: "number" }, money(line.included ?? line.total, currency))))));
+}
+
+/** Asks a manager why the rules should be overridden. Resolves to the reason, or to "" if the dialog is dismissed.
+ * @returns {Promise<string>} */
+function askReason() {
+    return new Promise((resolve) => {
+        const reason = textField("reason", t("override-reason"), { maxlength: 200 }, (text) => text ? "" : t("reason-fault"));
+        const form = h("form", { method: "dialog", class: "stack", onsubmit(/** @type {Event} */ event) {
+            reason.validate();
+            if (focusFault(form)) event.preventDefault();
+        } }, h("h2", { id: "question" }, t("override")), h("p", null, t("override-text")), reason.element,
+        h("div", { class: "line end" }, h("button", { type: "button", onclick: () => dialog.close() }, t("cancel")),
+            h("button", { class: "primary", value: "yes" }, t("override-confirm"))));
+        const dialog = h("dialog", { "aria-labelledby": "question" }, form);
+        dialog.addEventListener("close", () => {
+            dialog.remove();
+            resolve(dialog.returnValue === "yes" ? reason.input.value.trim() : "");
+        });
+        document.body.append(dialog);
+        dialog.showModal();
+    });
+}
+
+/** Returns the button with which a manager overrides the rule behind a rejection, or null if that is not possible.
+ * Managers are recognized by their permission to change events.
+ * @param {unknown} error @param {(reason: string) => void} override */
+export function overrideButton(error, override) {
+    if (!(error instanceof Problem) || !error.rule || error.rule === "codes" || !can("set-event")) return null;
+    return h("button", { type: "button", id: "override", async onclick() {
+        const reason = await askReason();
+        if (reason) override(reason);
+    } }, t("override"));
+}
+
+/** Returns the note that a request overrides the rules, or null without a reason. @param {string|undefined} reason */
+export const overrideNote = (reason) => reason ? h("p", { class: "note small" }, t("overridden", { reason })) : null;

@@ -1,0 +1,50 @@
+/* The panel that the counter shows while nothing is selected. It finds the best available seats, and closes or reopens sales. */
+import { h } from "../../shared/dom.js";
+import { can } from "../data/access.js";
+import { runCommand, dryRun } from "../data/ask.js";
+import { useWords } from "../parts/assets.js";
+import { runAction } from "../parts/problem.js";
+import { actionButton, panelForm } from "./fields.js";
+
+/** @typedef {import("./counter.js").Desk} Desk */
+
+const t = useWords("counter");
+
+/** Returns the state of the event's sales, with the buttons that change it. @param {Desk} desk */
+function salesSwitch(desk) {
+    const { status, attributes } = desk.event, errorSlot = h("div");
+    const state = attributes.cancelled ? "cancelled" : attributes.production_draft ? "draft" : status !== "open" ? "closed"
+        : attributes.online_sale === "closed" ? "counter" : "open";
+    /** @param {string} id @param {string} command @param {Record<string, any>} [options] */
+    const button = (id, command, options) => can(command) && actionButton({ id }, t(id), errorSlot, async () => {
+        await runCommand(command, { event: desk.event.event, ...options });
+        await desk.refresh();
+        desk.set({ kind: "start" });
+    });
+    return h("div", { class: "stack section" }, h("p", { role: "status" }, t(`sales-${state}`)), h("div", { class: "minor" },
+        state === "open" && desk.hasLedger && button("close-online", "close-event", { online: true }),
+        (state === "closed" || state === "counter") && button("reopen", "open-event"),
+        (state === "open" || state === "counter") && button("close-all", "close-event")), errorSlot);
+}
+
+/** @param {Desk} desk @param {{ note?: import("../../shared/dom.js").Child }} task */
+export function startPanel(desk, task) {
+    const errorSlot = h("div");
+    const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });
+    const categories = (desk.event.categories ?? []).filter((name) => name !== "default");
+    const category = h("select", { id: "category" }, h("option", { value: "" }, t("best-available")),
+        categories.map((name) => h("option", { value: name }, name)));
+    const button = h("button", { class: "primary", id: "find" }, t("find-seats"));
+    const find = () => runAction(button, errorSlot, async () => {
+        const order = await dryRun("best", { events: desk.event.event, customer: desk.draft.customer,
+            count: Math.trunc(Number(count.value)) || 1, category: category.value || undefined });
+        /** @type {import("../data/ask.js").Place[]} */
+        const found = order.seats;
+        desk.set({ kind: "sale", seats: found.filter((one) => !one.count).map((one) => one.seat),
+            places: new Map(found.flatMap((one) => one.count ? [[one.seat, one.count]] : [])) });
+        document.getElementById("sell")?.focus();
+    });
+    return panelForm(find, task.note, h("h2", null, t("choose-seats")), h("p", { class: "soft" }, t("choose-help")),
+        h("div", { class: "line fields" }, h("label", null, t("seat-count"), count),
+            categories.length > 1 && h("label", null, t("category"), category)), button, errorSlot, salesSwitch(desk));
+}

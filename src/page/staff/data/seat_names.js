@@ -1,0 +1,17 @@
+/* Fetches the section, row and number of seats for views that do not load the seating chart. */
+import { seatName } from "../../shared/seat_names.js";
+import { runCommand } from "./ask.js";
+
+const LABELS_PER_REQUEST = 1000;
+
+/** Returns a function that gives the full name of each of these places, such as "Stalls, Row A, seat 13". A standing area keeps
+ * its label.
+ * @param {string} event @param {{ seat: string }[]} places @returns {Promise<(label: string) => string>} */
+export async function fetchSeatNames(event, places) {
+    const labels = [...new Set(places.map((place) => place.seat))], names = new Map();
+    for (let i = 0; i < labels.length; i += LABELS_PER_REQUEST) {
+        const list = await runCommand("usher:seat-names", { event, labels: labels.slice(i, i + LABELS_PER_REQUEST) });
+        for (const parts of list) names.set(parts.seat, seatName(parts));
+    }
+    return (label) => names.get(label) ?? label;
+}

@@ -1,0 +1,190 @@
+/* Checks in a ticket or an order at the door, and builds the result. It is shown as text, an icon and a color, large enough to
+ * read at arm's length. */
+import { randomKey, Problem } from "../../shared/api.js";
+import { announce, fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { actionButton } from "../counter/fields.js";
+import { placeArgument, remainingSeats } from "../counter/order_panel.js";
+import { can } from "../data/access.js";
+import { fetchEvents, runCommand } from "../data/ask.js";
+import { hasTicketCodes } from "../data/code.js";
+import { fetchSeatNames } from "../data/seat_names.js";
+import { localizeTimes, nameOf, placeName, placesOf, shortTime, startOf, statusName, titleOf } from "../data/words.js";
+import { useWords } from "./assets.js";
+import { staffUrl, navigate } from "./go.js";
+import { hintOf, errorBox } from "./problem.js";
+
+/** @typedef {import("../login.js").CheckInSession} CheckInSession */
+/** @typedef {import("../data/ask.js").Order} Order */
+/** @typedef {import("../../shared/dom.js").Child} Child */
+/** An order's check-in status, as returned by `scan`, `admit` and `admissions`.
+ * @typedef {{ order: string, event: string, customer: string, places: number, admitted: number,
+ *   balance?: number, currency?: string, ticket?: { seat: string, type?: string },
+ *   seats: { seat: string, type?: string, count?: number, admitted: number, admitted_at?: number, door?: string }[] }} Party */
+
+const t = useWords("door");
+
+const SIGNS = { go: "✓", due: "!", stop: "✕" };
+
+/** Returns the URL that checks in a whole order without its tickets. @param {string} order */
+export const withoutTicketsUrl = (order) => `${staffUrl("door", order)}?override`;
+
+/** Returns the large result panel, and announces its heading to screen readers.
+ * @param {keyof typeof SIGNS} className @param {string} word @param {...(Child|Child[])} more */
+function resultPanel(className, word, ...more) {
+    announce(word, "assertive");
+    return h("section", { class: `verdict ${className}`, "aria-label": word },
+        h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]), h("h1", null, word), ...more);
+}
+
+/** Replaces a result panel, and returns the focus to the field for the next scan. @param {Element} old @param {Element} next */
+function replacePanel(old, next) {
+    old.replaceWith(next);
+    if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
+}
+
+/** @param {Order|null} order */
+const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
+
+/** Returns the names of some seats. The check-in has already happened, so a failure falls back to their labels.
+ * @param {Party} party @param {{ seat: string }[]} places */
+const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
+
+/** Returns the panel that asks for an order's balance. Its buttons record the payment, and then show the result of `next`.
+ * @param {{ order: string, balance?: number, currency?: string|null }} due @param {string} text
+ * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
+function collectPanel({ order, balance = 0, currency }, text, next, details) {
+    const errorSlot = h("div");
+    /** @param {string} method */
+    const button = (method) => actionButton({ class: "large" }, t(`paid-${method}`), errorSlot, async () => {
+        await runCommand("usher:collect", { order, amount: balance, method });
+        replacePanel(panel, await next());
+    });
+    const panel = resultPanel("due", t("collect", { amount: money(balance, currency) }), h("p", null, text),
+        can("collect") ? h("div", { class: "line collect" }, button("cash"), button("card")) : h("p", null, t("to-counter")),
+        errorSlot, details);
+    return panel;
+}
+
+/** Returns the result panel for people who were checked in. If their order is not fully paid, the panel asks for the money first.
+ * @param {Party} party @param {number} count @param {Child[]} details */
+function successPanel(party, count, details) {
+    const admit = () => resultPanel("go", t("admit", { count }), details);
+    return party.balance ? collectPanel(party, t("admit-after-payment", { count }), admit, details) : admit();
+}
+
+/** Returns the result panel for one scanned ticket, with a button that undoes the scan.
+ * @param {string} code @param {Party} party @param {Order|null} order */
+async function scannedPanel(code, party, order) {
+    const errorSlot = h("div"), { ticket } = party, name = await seatNames(party, ticket ? [ticket] : []);
+    return successPanel(party, 1, [customerLine(order),
+        ticket && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: name(ticket.seat) }))),
+        party.places > 1 && h("p", null, t("arrived", { admitted: party.admitted, places: party.places })),
+        h("p", null, actionButton({}, t("undo"), errorSlot, async () => {
+            await runCommand("usher:scan", { code, undo: true });
+            navigate(staffUrl("door"));
+        })), errorSlot]);
+}
+
+/** Returns the result panel for the check-in of a whole order. Each seat is a button that undoes or repeats its check-in.
+ * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
+async function admittedPanel(session, party, order) {
+    const errorSlot = h("div"), seats = h("ul", { class: "seats" }), nameOfSeat = await seatNames(party, party.seats);
+    /** @param {Party} now @param {number} [focused] The position of the button that keeps the focus. */
+    function draw(now, focused = -1) {
+        const buttons = now.seats.map((seat, i) => {
+            const inside = seat.admitted > 0, state = t(inside ? "admitted" : "not-admitted");
+            const name = placeName({ ...seat, seat: nameOfSeat(seat.seat) });
+            const button = actionButton({ "aria-pressed": String(inside), "aria-label": `${name}: ${state}` }, "", errorSlot,
+                async () => draw(await runCommand("admit", { order: now.order, event: session.event,
+                    seats: [placeArgument(session.event, seat)], door: session.door || undefined, undo: inside }), i));
+            fill(button, h("strong", null, name), h("small", null, state));
+            return button;
+        });
+        fill(seats, buttons.map((button) => h("li", null, button)));
+        buttons[focused]?.focus();
+    }
+    draw(party);
+    return successPanel(party, party.admitted, [customerLine(order), seats, errorSlot,
+        party.places > 1 && h("p", { class: "small" }, t("undo-help"))]);
+}
+
+/** Returns the result panel for a ticket of another event. @param {string} id That event's ID. */
+async function wrongEventPanel(id) {
+    const other = (await fetchEvents([id]).catch(() => null))?.get(id), start = other && startOf(other);
+    return resultPanel("stop", t("wrong-event"), h("p", { class: "who" }, h("bdi", null, other ? titleOf(other) : id)),
+        start && h("p", null, shortTime(start)));
+}
+
+/** Returns the result panel that explains why a check-in failed.
+ * @param {unknown} error @param {Order|null} order @param {string} [ticketEvent] The event that the ticket is for. */
+function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? "") {
+    if (!(error instanceof Problem)) return resultPanel("stop", t("failed"), errorBox(error));
+    const { code } = error, detail = localizeTimes(error.detail), hint = hintOf(error);
+    if (code === "DENIED" && !order) return resultPanel("stop", t("void"), h("p", null, t("void-text")));
+    if (code === "NOTFOUND") return order ? wrongEventPanel(ticketEvent)
+        : resultPanel("stop", t("not-found"), h("p", null, t("not-found-text")));
+    if (order?.status === "held") return resultPanel("stop", t("not-booked"), h("p", null, t("not-booked-text")),
+        can("confirm") && h("p", null, h("a", { class: "button", href: staffUrl("orders", order.order) }, t("view-order"))));
+    if (order && order.status !== "booked") return resultPanel("stop", t("invalid"),
+        h("p", null, t("invalid-text", { status: statusName(order.status) })));
+    if (code === "DENIED" && order) return resultPanel("stop", t("not-a-ticket"), h("p", null, t("not-a-ticket-text")),
+        customerLine(order),
+        h("p", null, h("a", { class: "button", href: withoutTicketsUrl(order.order) }, t("admit-without-tickets"))));
+    return resultPanel("stop", t(code === "CONFLICT" ? "already" : "failed"), h("p", { class: "who" }, detail),
+        hint && h("p", null, hint));
+}
+
+/** Returns an idempotency key that is tied to the current history entry. Reloading the page then repeats the same request instead
+ * of checking the ticket in a second time. */
+function visitKey() {
+    const key = history.state?.admit ?? randomKey();
+    history.replaceState({ admit: key }, "");
+    return key;
+}
+
+/** Checks in the ticket with this code and returns the result panel. @param {string} code @param {CheckInSession} session */
+export async function checkInTicket(code, session) {
+    const party = await runCommand("usher:scan", { code, event: session.event, door: session.door || undefined },
+        { key: visitKey() }).catch((error) => error);
+    const ticket = party instanceof Error ? await runCommand("usher:ticket", { code }).catch(() => null) : party;
+    const order = ticket && await runCommand("order", { order: ticket.order }).catch(() => null);
+    return party instanceof Error ? rejectionPanel(party, order, ticket?.event) : scannedPanel(code, party, order);
+}
+
+/** Returns a button that admits the remaining guests of an order, or null unless the order is partly checked in.
+ * @param {string} id @param {CheckInSession} session @param {Order|null} order */
+async function admitRemainingButton(id, session, order) {
+    const [party] = /** @type {Party[]} */ (await runCommand("admissions", { event: session.event, order: id }).catch(() => []));
+    if (!party || party.admitted === 0 || party.admitted === party.places) return null;
+    const labels = party.seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) => seat.seat), errorSlot = h("div");
+    const button = actionButton({ class: "large" }, t("admit-seats", { seats: labels.join(", ") }), errorSlot, async () => {
+        const now = await runCommand("admit", { order: id, event: session.event, seats: remainingSeats(party),
+            door: session.door || undefined });
+        replacePanel(button.closest(".verdict") ?? button, await admittedPanel(session, now, order));
+    });
+    return h("div", { class: "stack" }, button, errorSlot);
+}
+
+/** Checks in a whole order and returns the result panel. A reservation must be paid first.
+ * @param {string} id @param {CheckInSession} session
+ * @param {boolean} withoutTickets If false, the node decides whether the order's ID counts as a ticket.
+ * @returns {Promise<HTMLElement>} */
+export async function checkInOrder(id, session, withoutTickets) {
+    /** @type {Order|null} */
+    const order = await runCommand("order", { order: id }).catch(() => null);
+    if (order?.status === "held" && placesOf(order, session.event).length === 0) return wrongEventPanel(order.seats[0].event);
+    if (order?.status === "held" && order.balance && await hasTicketCodes()) {
+        return collectPanel(order, t("reserved"), () => {
+            history.replaceState(null, "", withoutTicketsUrl(id));
+            return checkInOrder(id, session, true);
+        }, [customerLine(order)]);
+    }
+    const values = { event: session.event, door: session.door || undefined }, options = { key: visitKey() };
+    const party = await (withoutTickets || !await hasTicketCodes() ? runCommand("admit", { order: id, ...values }, options)
+        : runCommand("usher:scan", { code: id, ...values }, options)).catch((error) => error);
+    if (!(party instanceof Error)) return admittedPanel(session, party, order);
+    const panel = await rejectionPanel(party, order);
+    panel.append(await admitRemainingButton(id, session, order) ?? "");
+    return panel;
+}

@@ -1,0 +1,51 @@
+/* Loads events page by page in the order of their start times, for the lists and menus in which staff choose an event. */
+import { h } from "../../shared/dom.js";
+import { runCommand } from "../data/ask.js";
+import { useWords } from "./assets.js";
+import { runAction } from "./problem.js";
+
+/** @typedef {import("../data/ask.js").Event} Event */
+
+const t = useWords("common");
+
+const SEARCH_DELAY_MS = 250;
+const EVENTS_PER_REQUEST_MAX = 1000;
+
+/** Creates a list of events that grows on request. `load` fetches the events that are shown, for the first time or again. `more`
+ * is the button for the next page, and `search` is a field that filters by title.
+ * @param {{ limit: number, searchLabel?: string, filter: (title: string) => Record<string, any>,
+ *   draw: (events: Event[], title: string) => void }} options `filter` returns the options of `agenda`. */
+export function eventPages({ limit, searchLabel, filter, draw }) {
+    const errorSlot = h("div"), button = h("button", { type: "button", hidden: true }, t("show-more"));
+    const field = h("input", { type: "search", autocomplete: "off" });
+    let wanted = limit, generation = 0;
+    /** @type {ReturnType<typeof setTimeout>|undefined} */
+    let timer;
+
+    async function load() {
+        const started = ++generation, title = field.value.trim(), events = [];
+        let after;
+        do {
+            /** @type {{ events: Event[], after?: string }} */
+            const page = await runCommand("usher:agenda", { ...filter(title), after,
+                limit: Math.min(wanted - events.length, EVENTS_PER_REQUEST_MAX) });
+            if (started !== generation) return;
+            events.push(...page.events);
+            after = page.after;
+        } while (after && events.length < wanted);
+        button.hidden = !after;
+        draw(events, title);
+    }
+    button.onclick = () => {
+        wanted += limit;
+        void runAction(null, errorSlot, load);
+    };
+    field.oninput = () => {
+        wanted = limit;
+        clearTimeout(timer);
+        timer = setTimeout(() => runAction(null, errorSlot, load), SEARCH_DELAY_MS);
+    };
+    field.onkeydown = (event) => { if (event.key === "Enter") event.preventDefault(); };
+    return { load, more: h("div", { class: "more" }, errorSlot, button),
+        search: h("label", { class: "event-search" }, searchLabel, field) };
+}

@@ -1,0 +1,142 @@
+/* The search over all orders, and the page of one person with all of their orders. */
+import { announce, fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { actionButton } from "../counter/fields.js";
+import { can } from "../data/access.js";
+import { runCommand, fetchEvents } from "../data/ask.js";
+import { dateAndTime, nameOf, placeNames, startOf, statusName, ticketOf, titleOf } from "../data/words.js";
+import { useStyles, useWords } from "../parts/assets.js";
+import { navigate, staffUrl } from "../parts/go.js";
+import { confirmDialog, runAction } from "../parts/problem.js";
+import { tableRow, dataTable } from "../parts/table.js";
+
+/** @typedef {import("../data/ask.js").Event} Event */
+/** @typedef {import("../parts/table.js").Column} Column */
+/** An order as `search` and `customer` list it.
+ * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
+ *   seats: import("../data/ask.js").Place[], price: number, currency?: string, balance?: number, refund_owed?: number }} Row */
+/** @typedef {{ name?: string, email?: string, phone?: string, customers: string[], orders: Row[], more?: true }} Person */
+
+const t = useWords("customers");
+useStyles("counter");
+
+const ORDERS_PER_PAGE = 50;
+
+/** @param {Row} order */
+const isLive = (order) => order.status === "held" || order.status === "booked";
+
+/** Returns the columns that both tables have. @returns {Column[]} */
+const orderColumns = () => [[t("event")], [t("seats"), "wide"], [t("status")], [t("price"), "number wide"]];
+
+/** Returns an order's cells for orderColumns(). @param {Row} order @param {Map<string, Event>} events */
+function orderCells(order, events) {
+    const event = events.get(order.seats[0]?.event), due = isLive(order) ? order.balance ?? 0 : 0;
+    const amount = (/** @type {string} */ key, /** @type {number} */ value) =>
+        value > 0 && h("small", { class: "below" }, t(key, { amount: money(value, order.currency) }));
+    return [[event ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, titleOf(event))) : t("event-removed"),
+        event && h("small", { class: "below" }, dateAndTime(startOf(event)))],
+    [placeNames(order.seats.filter((place) => place.seat)), h("small", { class: "below id" }, order.order)],
+    [h("span", { class: `badge ${order.status}` }, statusName(order.status)), amount("due", due),
+        amount("owed", order.refund_owed ?? 0)], order.price > 0 ? money(order.price, order.currency) : ""];
+}
+
+/** Returns the events that a list of orders refers to. @param {Row[]} orders */
+const eventsOf = (orders) => fetchEvents(orders.map((order) => order.seats[0]?.event));
+
+/** Searches for a text, which may be a scanned ticket URL, and returns the results with a button for the next page.
+ * @param {string} text */
+async function searchResults(text) {
+    /** @type {Column[]} */
+    const columns = [[t("customer")], ...orderColumns()];
+    const wanted = /^https?:\/\//i.test(text) ? ticketOf(text) : text, body = h("tbody"), errorSlot = h("div");
+    const more = actionButton({}, t("show-more"), errorSlot, addPage);
+    /** @type {string|undefined} */
+    let after;
+    async function addPage() {
+        const page = await runCommand("usher:search", { text: [wanted], limit: ORDERS_PER_PAGE, after });
+        /** @type {Row[]} */
+        const orders = page.filter((/** @type {any} */ row) => !row.more), events = await eventsOf(orders);
+        body.append(...orders.map((order) => tableRow(columns, [[
+            h("a", { href: staffUrl("customers", order.order) }, h("bdi", null, nameOf(order))),
+            h("small", { class: "below" }, h("bdi", null, order.email ?? order.phone))], ...orderCells(order, events)])));
+        after = orders.at(-1)?.order;
+        more.hidden = page.length === orders.length;
+    }
+    await addPage();
+    announce(t("found", { count: body.rows.length }));
+    return body.rows.length === 0 ? h("p", { class: "card empty" }, t("none-found"))
+        : h("div", { class: "stack" }, dataTable(columns, body), errorSlot, h("div", { class: "more" }, more));
+}
+
+/** Opens the search. @param {URLSearchParams} query */
+async function openSearch(query) {
+    const field = h("input", { type: "search", id: "search", name: "q", value: history.state?.search ?? query.get("q") ?? "",
+        autofocus: true, autocomplete: "off", "aria-describedby": "search-help" });
+    const results = h("div", { id: "results" }), errorSlot = h("div");
+    let generation = 0;
+    const find = () => runAction(null, errorSlot, async () => {
+        const text = field.value.trim(), started = ++generation;
+        // The text stays out of the URL, which a proxy would log when the page is reloaded.
+        history.replaceState({ search: text }, "", staffUrl("customers"));
+        fill(results);
+        const found = text ? await searchResults(text) : null;
+        if (started === generation) fill(results, found);
+    });
+    const form = h("form", { role: "search", class: "card stack customer-search", onsubmit(/** @type {SubmitEvent} */ event) {
+        event.preventDefault();
+        void find();
+    } }, h("label", { for: "search" }, t("find")), h("div", { class: "line search" }, field,
+        h("button", { class: "primary" }, t("search"))), h("p", { class: "small soft", id: "search-help" }, t("search-help")));
+    const erased = history.state?.erased && h("p", { class: "note", role: "status" }, t("erased"));
+    if (field.value) await find();
+    setTimeout(() => field.focus());
+    return { title: t("nav-customers"), element: h("div", { class: "stack customers" }, h("h1", null, t("nav-customers")),
+        erased, form, errorSlot, results) };
+}
+
+/** Asks for confirmation, and then erases a person under each of their customer IDs.
+ * @param {Person} person @param {string} name */
+async function forget(person, name) {
+    const live = person.orders.filter(isLive).length;
+    const text = h("div", { class: "stack" }, h("p", null, t("forget-text", { count: person.orders.length })),
+        live > 0 && h("p", null, t("forget-live", { count: live })));
+    if (!await confirmDialog(t("forget-question", { name }), t("forget-confirm"), { danger: true, text })) return;
+    // The first ID comes last, so that this page still finds the others if a request fails.
+    for (const customer of [...person.customers].reverse()) {
+        await runCommand("forget", { customer }).catch((error) => { if (error.code !== "NOTFOUND") throw error; });
+    }
+    navigate(staffUrl("customers"), { erased: true });
+}
+
+/** Returns the button that mails an order's tickets again, or null if the order has none or no address. @param {Row} order */
+function resendButton(order) {
+    if (order.status !== "booked" || !order.email) return null;
+    const result = h("div", { role: "status" });
+    return [actionButton({ "aria-label": `${t("resend")}: ${order.order}` }, t("resend"), result, async () => {
+        await runCommand("mail-tickets", { order: order.order });
+        fill(result, h("small", null, t("resent")));
+    }), result];
+}
+
+/** Opens the page of the person who made an order. @param {string} id The order's ID. */
+async function openPerson(id) {
+    /** @type {Person} */
+    const person = await runCommand("usher:customer", { order: id }), events = await eventsOf(person.orders);
+    const name = nameOf({ ...person, customer: person.customers[0] }), errorSlot = h("div"), mails = can("mail-tickets");
+    /** @type {Column[]} */
+    const columns = [...orderColumns(), ...mails ? [/** @type {Column} */ (["", "number"])] : []];
+    const start = (/** @type {Row} */ order) => events.get(order.seats[0]?.event)?.starts_at ?? 0;
+    const rows = [...person.orders].sort((a, b) => start(b) - start(a))
+        .map((order) => tableRow(columns, [...orderCells(order, events), ...mails ? [resendButton(order)] : []]));
+    const erasable = can("forget") && !person.more && !person.customers[0].startsWith("forgotten-");
+    return { title: t("customer"), element: h("div", { class: "stack customers" },
+        h("p", null, h("a", { href: staffUrl("customers") }, t("nav-customers"))),
+        h("header", { class: "page-head" }, h("div", null, h("h1", null, h("bdi", null, name)),
+            h("p", null, h("bdi", null, [person.name && person.email, person.phone].filter(Boolean).join(" · ")))),
+        erasable && actionButton({ class: "danger" }, t("forget"), errorSlot, () => forget(person, name))), errorSlot,
+        h("h2", null, t("orders", { count: person.orders.length })), person.more && h("p", { class: "note" }, t("too-many")),
+        dataTable(columns, h("tbody", null, rows))) };
+}
+
+/** @param {import("../staff.js").Context} context */
+export const open = ({ params: [id], query }) => id ? openPerson(id) : openSearch(query);
