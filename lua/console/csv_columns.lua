@@ -44,13 +44,19 @@ local LAYOUTS = {
     ["arrange-chart"] = { layout "chart sections levels coordinates index" },
     ["seat-names"] = { layout "seat section row number table" },
     ["add-chart"] = { layout(CHART_NAMES .. " index notes plan") },
-    waits = { layout(WAIT_NAMES) },
+    waits = { layout(WAIT_NAMES .. " contact") },
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
         .. " booked_at refunds" .. LATER_ORDER_NAMES, "customer") },
-    unwait = { layout(WAIT_NAMES .. " waiting already index") },
+    unwait = { layout(WAIT_NAMES .. " waiting already index contact") },
     admissions = { layout(ADMISSION_NAMES .. " balance currency") },
     admit = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
     scan = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
+    agenda = { layout "events after index" },
+    ["guest-list"] = { layout("order status customer name email phone seats places admitted admitted_at price balance"
+        .. " currency") },
+    ["event-totals"] = { layout "event bookings tickets admitted paid after index" },
+    ["house-seats"] = { layout "seat release_ms release_at" },
+    customer = { layout("name email phone customers orders more", "customers") },
     ticket = { layout "order status event seat type index" },
     codes = { layout(CODE_NAMES) },
     ["set-code"] = { layout(CODE_NAMES .. " index") },
@@ -86,6 +92,8 @@ for names, shared in pairs {
     ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,
     ["pay refund"] = ORDER,
     ["set-answers"] = ORDER,
+    ["sell reserve collect set-contact"] = ORDER,
+    ["keep-house-seats release-house-seats"] = layout("dates count skipped already index", "index"),
     ["add-event set-event open-event close-event"] = EVENT,
     ["production add-production set-production"] = layout("production title text picture status sale chart currency"
         .. " time_zone duration on_sale_at presale_at online_until dates_count first_at last_at next_at price_from"

@@ -11,12 +11,13 @@ local LEVEL = {
         seat-names programme productions production
         get-showtimes get-state questions shop-features]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
-        my-orders explain wait unwait reserve-seat guest-forms
+        agenda my-orders explain wait unwait reserve-seat guest-forms
         plugin-menu set-answers tickets reissue enqueue pay refund ledger
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         arrange-chart arrangement
+        sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs audit
         add-production set-production remove-production cancel-production add-dates

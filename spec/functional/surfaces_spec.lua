@@ -30,6 +30,7 @@ local SUCCEEDING = {
     { "block", "1", "A30" }, { "unblock", "1", "A30" }, { "cancel-seat", "1", "A5" }, { "close-event", "2" },
     { "open-event", "2" }, { "set-event", "2", "--attributes", "{}" }, { "waits", "1" }, { "prices", "1" },
     { "admit", "{5}", "A26" }, { "admissions", "1" },
+    { "agenda" }, { "guest-list", "1" }, { "event-totals", "1" }, { "house-seats", "1" }, { "customer", "{5}" },
     { "key" }, { "is-leader" }, { "leader" }, { "policies" }, { "complete-argument", "hold", "event" },
     -- A removal cannot be repeated, so each interface removes its own object. # stands for the interface's number.
     { "remove-event", "gone#" }, { "remove-chart", "gone#" }, { "unwait", "full", "guest#" }, { "forget", "guest#" },
@@ -60,6 +61,7 @@ local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor wa
 local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-set plugin-keys enqueue jobs finish-jobs
     add-production set-production remove-production cancel-production add-dates production productions programme
     set-price-list price-list price-lists remove-price-list preview-prices
+    sell collect set-contact keep-house-seats release-house-seats
     reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.

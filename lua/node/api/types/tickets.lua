@@ -47,4 +47,4 @@ object("AdmittedPlace", "A seat, or several places in an area, whose check-in ha
     extends = "ScannedTicket", { "count?", "integer", "The number of places. Only for an area." },
 })
 
-return require "node.api.types.counter"
+return true
