@@ -1,7 +1,8 @@
 /* The panel that corrects an order's contact details, and the deadline of a reservation. */
 import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
-import { contactOf, localInput } from "../data/words.js";
+import { localInput } from "../data/clock.js";
+import { contactOf } from "../data/contacts.js";
 import { useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 import { contactFields, deadlineField, focusFault, panelForm } from "./fields.js";

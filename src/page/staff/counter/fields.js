@@ -1,7 +1,8 @@
 /* Form controls that the counter's panels share: contact details, the payment method and the deadline of a reservation. */
 import { h, setAttribute } from "../../shared/dom.js";
 import { tabStore } from "../../shared/storage.js";
-import { localInput, localStart } from "../data/words.js";
+import { localInput } from "../data/clock.js";
+import { localStart } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 

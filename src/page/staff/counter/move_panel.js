@@ -3,7 +3,8 @@
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { runCommand, dryRun } from "../data/ask.js";
-import { countOf, dateAndTime, nameOf, placeNames, startOf, titleOf } from "../data/words.js";
+import { nameOf } from "../data/contacts.js";
+import { countOf, dateAndTime, placeNames, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { totals } from "../parts/event_bar.js";
 import { eventPages } from "../parts/event_pages.js";

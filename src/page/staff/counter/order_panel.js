@@ -4,8 +4,8 @@ import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { runCommand, fetchEvents } from "../data/ask.js";
-import { contactOf, countOf, dateAndTime, nameOf, placeName, placesOf, shortTime, startOf, statusName,
-    titleOf } from "../data/words.js";
+import { contactOf, nameOf } from "../data/contacts.js";
+import { countOf, dateAndTime, placeName, placesOf, shortTime, startOf, statusName, titleOf } from "../data/words.js";
 import { answerList } from "../parts/answers.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";

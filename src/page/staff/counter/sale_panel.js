@@ -6,7 +6,7 @@ import { money } from "../../shared/money.js";
 import { language } from "../../shared/text.js";
 import { can } from "../data/access.js";
 import { runCommand, dryRun } from "../data/ask.js";
-import { newCustomer } from "../data/words.js";
+import { newCustomer } from "../data/contacts.js";
 import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
 import { contactFields, deadlineField, focusFault, methodChoice, panelForm, usualDeadline, usualMethod } from "./fields.js";

@@ -1,5 +1,4 @@
 /* Formats names, seats and times for the box office. */
-import { randomKey } from "../../shared/api.js";
 import { locale } from "../../shared/text.js";
 import { formatTime, startOf } from "../../shared/time.js";
 import { useWords } from "../parts/assets.js";
@@ -27,17 +26,6 @@ export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 /** Returns the attributes of an event that starts at a local time of the venue. The server converts the time.
  * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
 export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });
-
-/** Returns a moment as the value of a datetime-local input, in the venue's time zone. @param {number} when */
-export function localInput(when) {
-    return formatTime(when, "sv-SE", { dateStyle: "short", timeStyle: "short" }, zone).replace(" ", "T");
-}
-
-/** Returns when the box office's day began: at the last midnight, or until five in the morning at the one before. */
-export function startOfToday() {
-    const earlier = Date.now() - 5 * 3600000, [hours, minutes] = localInput(earlier).slice(-5).split(":").map(Number);
-    return earlier - earlier % 60000 - (hours * 60 + minutes) * 60000;
-}
 
 /** @param {Event} event */
 export function titleOf(event) {
@@ -86,26 +74,18 @@ export function localizeTimes(text) {
 
 /** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
  * all counter sales together. */
-const COUNTER = "counter-";
-
-/** Returns a new customer ID for a sale at the counter. */
-export const newCustomer = () => COUNTER + randomKey().slice(0, 10);
-
-/** Returns the contact details of an order, or of a row in a list of orders. A missing one is "".
- * @param {any} order @returns {{ name: string, email: string, phone: string }} */
-export function contactOf(order) {
-    const detail = (/** @type {string} */ key) => String(order[key] ?? order.contact?.[key] ?? order.metadata?.[key] ?? "");
-    return { name: detail("name"), email: detail("email"), phone: detail("phone") };
-}
+export const COUNTER = "counter-";
 
 /** Returns the best available name for an order's customer: their name, their email address or their customer ID.
- * @param {{ customer: string }} order */
+ * @param {{ customer: string, metadata?: any }} order */
 export function nameOf(order) {
-    const { name, email } = contactOf(order);
-    if (name || email) return name || email;
-    if (order.customer.startsWith("forgotten-")) return t("erased-customer");
-    return order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer;
+    const { name, email } = order.metadata ?? {};
+    const given = name || email;
+    return String(given || (order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer));
 }
+
+/** @param {{ metadata?: any }} order */
+export const emailOf = (order) => String(order.metadata?.email ?? "");
 
 /** Formats a place, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
@@ -144,6 +124,9 @@ export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many
 
 /** Returns the translated name of an order's status. @param {string} status */
 export const statusName = (status) => t(`status-${status}`);
+
+export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "released",
+    cancelled: "cancelled", expired: "expired" });
 
 // Matches /t/CODE or /orders/ID in a QR code. Any separator is accepted, because a scanner that is set to another keyboard
 // layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".

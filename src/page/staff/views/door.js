@@ -3,8 +3,9 @@
 import { fill, h } from "../../shared/dom.js";
 import { runCommand, fetchEvents, fetchTotals } from "../data/ask.js";
 import { fetchSeatNames } from "../data/seat_names.js";
-import { isTicket, isTicketCode, isToday, nameOf, placeName, placesOf, shortTime, startOf, startOfToday, ticketOf,
-    titleOf } from "../data/words.js";
+import { startOfToday } from "../data/clock.js";
+import { nameOf } from "../data/contacts.js";
+import { isTicket, isTicketCode, isToday, placeName, placesOf, shortTime, startOf, ticketOf, titleOf } from "../data/words.js";
 import { loadCheckInSession, saveCheckInSession } from "../login.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { checkInOrder, checkInTicket, withoutTicketsUrl } from "../parts/door_result.js";

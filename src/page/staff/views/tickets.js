@@ -7,7 +7,8 @@ import { staffUrl } from "../parts/go.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { fetchQrCode, hasTicketCodes } from "../data/code.js";
 import { fetchSeatNames } from "../data/seat_names.js";
-import { dateAndTime, nameOf, placeName, placesOf, startOf, titleOf } from "../data/words.js";
+import { nameOf } from "../data/contacts.js";
+import { dateAndTime, placeName, placesOf, startOf, titleOf } from "../data/words.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Event} Event */

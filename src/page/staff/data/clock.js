@@ -1,0 +1,14 @@
+/* The time of day at the venue, which may differ from that of this device. */
+import { formatTime } from "../../shared/time.js";
+import { localStart } from "./words.js";
+
+/** Returns a moment as the value of a datetime-local input, in the venue's time zone. @param {number} when */
+export function localInput(when) {
+    return formatTime(when, "sv-SE", { dateStyle: "short", timeStyle: "short" }, localStart("").zone).replace(" ", "T");
+}
+
+/** Returns when the box office's day began: at the last midnight, or until five in the morning at the one before. */
+export function startOfToday() {
+    const earlier = Date.now() - 5 * 3600000, [hours, minutes] = localInput(earlier).slice(-5).split(":").map(Number);
+    return earlier - earlier % 60000 - (hours * 60 + minutes) * 60000;
+}

@@ -1,0 +1,28 @@
+/* The names and contact details of customers. */
+import { randomKey } from "../../shared/api.js";
+import { useWords } from "../parts/assets.js";
+
+const t = useWords("common");
+
+/** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
+ * all counter sales together. */
+const COUNTER = "counter-";
+
+/** Returns a new customer ID for a sale at the counter. */
+export const newCustomer = () => COUNTER + randomKey().slice(0, 10);
+
+/** Returns the contact details of an order, or of a row in a list of orders. A missing one is "".
+ * @param {any} order @returns {{ name: string, email: string, phone: string }} */
+export function contactOf(order) {
+    const detail = (/** @type {string} */ key) => String(order[key] ?? order.contact?.[key] ?? order.metadata?.[key] ?? "");
+    return { name: detail("name"), email: detail("email"), phone: detail("phone") };
+}
+
+/** Returns the best available name for an order's customer: their name, their email address or their customer ID.
+ * @param {{ customer: string }} order */
+export function nameOf(order) {
+    const { name, email } = contactOf(order);
+    if (name || email) return name || email;
+    if (order.customer.startsWith("forgotten-")) return t("erased-customer");
+    return order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer;
+}
