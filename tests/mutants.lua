@@ -331,8 +331,8 @@ return {
     },
     {
         name = "access-ignored", breaks = "a command runs only for users with its access level",
-        file = "src/service/requests/pending.c",
-        from = "if (user->access >= def->access) {", to = "if (user->access >= def->access || user->name.len > 0) {",
+        file = "src/command/permission.c",
+        from = "if (user_may_run(user, def)) {", to = "if (user_may_run(user, def) || user->name.len > 0) {",
         test = "test_service", case = "test_rejects_invalid_requests",
     },
 

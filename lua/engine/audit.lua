@@ -10,7 +10,7 @@ local M = {}
 
 local COUNT, PREFIX = "\1audit", "\1audit:"
 local TIME_MAX, NUMBER_MAX = 999999999999999, 999999999999
-local TEXT_CHARACTERS_MAX, ITEMS_MAX, DEPTH_MAX = 200, 20, 2
+local TEXT_CHARACTERS_MAX, ITEMS_MAX, DEPTH_MAX, DETAILS_BYTES_MAX = 200, 100, 2, 8192
 
 --- The kinds of entry.
 M.KINDS = { "production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin" }
@@ -47,6 +47,13 @@ local function shortened(value, depth)
     return copy
 end
 
+--- Returns the details as they are stored, or nil if there are none.
+local function stored_details(details)
+    if not details or not next(details) then return nil end
+    local copy = shortened(details, 0)
+    return #json.encode(copy) <= DETAILS_BYTES_MAX and copy or { truncated = true }
+end
+
 --- Returns the part of a key that orders the entries, newest first.
 local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX - time, NUMBER_MAX - number) end
 
@@ -68,7 +75,7 @@ function M.record(tx, kind, action, subject, details)
     local number, prefix = (tx:get(COUNT) or 0) + 1, PREFIX .. kind .. ":"
     tx:set(COUNT, number)
     tx:set(prefix .. position_of(tx.now, number), { number = number, time = tx.now, user = tx.user.name, kind = kind,
-        action = action, subject = shortened(subject), details = details and next(details) and shortened(details, 0) })
+        action = action, subject = shortened(subject), details = stored_details(details) })
     local oldest = number > M.ENTRIES_MAX and tx:key_at(prefix, M.ENTRIES_MAX + 1)
     if oldest then tx:set(oldest, nil) end
 end

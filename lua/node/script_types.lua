@@ -148,7 +148,7 @@ function command(spec) end
 
 --- The context that a node script's command receives as `ctx`.
 ---@class Context
----@field user { name: string, access: string, roles: string[] } The user who called the command.
+---@field user { name: string, access: string, staff_role?: string, roles: string[] } The user who called the command.
 ---@field request? string The request ID that the client gave with `--request`.
 ---@field streams boolean Whether the client receives rows while the command is still running.
 local Context = {}

@@ -4,6 +4,7 @@ local node = ...
 
 local DAY_MS = 86400000
 local DAYS_MAX = 36600 -- The longest period that can be grouped by day, about a century.
+local ROWS_MAX = 50000 -- As REPORT_ROWS_MAX in src/script/queries/ledger_totals.h.
 
 local function reject(message, hint) error({ code = "BADARG", message = message, hint = hint }, 0) end
 
@@ -52,19 +53,25 @@ local function parse_bound(option, text, zone)
     return ms, ms
 end
 
---- Returns the timestamps that delimit a report's intervals, and the number of its first day since 1970. With `by_day`,
---- each local day is one interval. Otherwise the whole period is one.
-local function intervals_of(req, zone, by_day)
+--- Returns the timestamps that delimit a report's intervals, and the first local day of each, such as "2026-05-01".
+--- Each day or month is one interval if the set of groups `by` has it. Otherwise the whole period is one.
+local function intervals_of(req, zone, by)
     local from = parse_bound("from", req.from or "today", zone)
     local _, to = parse_bound("to", req.to or "today", zone)
     if to <= from then reject("the period must end after it starts", "give both --from and --to") end
-    local bounds, first_day, last_day = { from }, day_at(from, zone), day_at(to - 1, zone)
-    if by_day and last_day - first_day >= DAYS_MAX then
-        reject(("a report by day can cover at most %d days"):format(DAYS_MAX), "leave out `day` in --by")
+    local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
+    if not by.day and not by.month then last_day = first_day end
+    if last_day - first_day >= DAYS_MAX then
+        reject(("a report by day or month can cover at most %d days"):format(DAYS_MAX),
+            "leave out `day` and `month` in --by")
     end
-    for day = first_day + 1, by_day and last_day or first_day do bounds[#bounds + 1] = start_of_day(day, zone) end
+    local bounds, days = { from }, { date(first_day * DAY_MS).date }
+    for day = first_day + 1, last_day do
+        local text = date(day * DAY_MS).date
+        if by.day or text:find "%-01$" then bounds[#bounds + 1], days[#days + 1] = start_of_day(day, zone), text end
+    end
     bounds[#bounds + 1] = to
-    return bounds, first_day
+    return bounds, days
 end
 
 -- ---- Rows ----------------------------------------------------------------------------
@@ -79,7 +86,8 @@ end
 
 ---@type ReportKind
 local TAKINGS = {
-    sales = false, groups = { "day", "user", "method", "event", "currency" }, by = "day,user,method",
+    sales = false, groups = { "day", "month", "user", "method", "production", "event", "currency" },
+    by = "day,user,method",
     count = "payments", amounts = { "received", "refunded", "net" },
     sums = function(t)
         return { payments = t.payments, received = t.received, refunded = t.refunded, net = t.received - t.refunded }
@@ -88,7 +96,8 @@ local TAKINGS = {
 
 ---@type ReportKind
 local SALES = {
-    sales = true, groups = { "event", "category", "type", "day", "user", "currency" }, by = "event,category,type",
+    sales = true, groups = { "production", "event", "category", "type", "day", "month", "user", "currency" },
+    by = "event,category,type",
     count = "tickets", amounts = { "ticket_prices", "charges", "total" },
     sums = function(t)
         return { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
@@ -129,11 +138,11 @@ end
 
 --- Converts the result of node.totals to rows that are sorted by their groups. It leaves out groups whose sums are all
 --- zero, such as a ticket that was sold and cancelled in the same period.
-local function sorted_rows(kind, totals, groups, zone, first_day)
+local function sorted_rows(kind, totals, groups, zone, days)
     local by_key, keys, rows = {}, {}, json.list()
     for _, total in ipairs(totals) do
         local row, key = kind.sums(total), {}
-        total.day = date((first_day + total.interval - 1) * DAY_MS).date
+        total.day, total.month = days[total.interval], days[total.interval]:sub(1, 7)
         if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
             for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
             row.zone = zone
@@ -145,9 +154,41 @@ local function sorted_rows(kind, totals, groups, zone, first_day)
     return rows
 end
 
+--- Adds the title of each row's event or production, and the start of its event, unless those have been removed.
+local function add_titles(rows)
+    local known = {}
+    for _, row in ipairs(rows) do
+        local command = row.event and "event" or row.production and "production"
+        if command then
+            local key = command .. " " .. row[command]
+            known[key] = known[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
+            local found = known[key]
+            local title = found.title or (found.attributes or {}).title or (found.attributes or {}).name
+            row.title, row.starts_at = type(title) == "string" and title or nil, found.starts_at
+        end
+    end
+end
+
+--- Returns the page of `rows` that --after and --limit select, and the position of its last row if more follow.
+local function page_of(rows, req)
+    local first = (req.after or 0) + 1
+    local last = req.limit and math.min(#rows, first + req.limit - 1) or #rows
+    return table.move(rows, first, last, 1, json.list()), last < #rows and last or nil
+end
+
+--- Returns the command that lists the rows after `position`.
+local function next_command(name, req, position)
+    local words = { name, req.titles and "--titles" or nil }
+    for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "limit" } do
+        if req[option] then words[#words + 1] = ("--%s %s"):format(option, json.encode(req[option])) end
+    end
+    return table.concat(words, " ") .. " --after " .. position
+end
+
 --- Returns a report's column names: the groups, then the count and amounts of this kind of report, then the time zone.
-local function columns_of(kind, groups)
+local function columns_of(kind, groups, titles)
     local columns = table.move(groups, 1, #groups, 1, {})
+    if titles then table.move({ "title", "starts_at" }, 1, 2, #columns + 1, columns) end
     columns[#columns + 1] = kind.count
     table.move(kind.amounts, 1, #kind.amounts, #columns + 1, columns)
     columns[#columns + 1] = "zone"
@@ -159,6 +200,8 @@ local function as_csv(kind, rows, columns)
     local csv, money = require "usher.csv", require "usher.money"
     for _, row in ipairs(rows) do
         for _, name in ipairs(kind.amounts) do row[name] = money.decimal(row[name], row.currency) end
+        local start = row.starts_at and date(row.starts_at, row.zone)
+        row.starts_at = start and start.date .. " " .. start.time
     end
     return csv.encode(rows, { columns = columns, bom = true })
 end
@@ -169,7 +212,13 @@ local function report(kind)
     return function(_, req)
         local zone = zone_of(req)
         local groups, by = parse_groups(kind, req.by)
-        local bounds, first_day = intervals_of(req, zone, by.day)
+        local bounds, days = intervals_of(req, zone, by)
+        local limit, after = req.limit or 1, req.after or 0
+        if limit < 1 or after < 0 or math.max(limit, after) > ROWS_MAX then
+            reject(("--limit must be from 1 to %d, and --after from 0 to %d"):format(ROWS_MAX, ROWS_MAX))
+        elseif req.csv and (req.limit or req.after) then
+            reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
+        end
         -- Like every local read, this waits until the node has applied the caller's own writes.
         local ready, message, code, hint = usher.call("usher:lookup-orders", {})
         if not ready then return nil, message, code, hint end
@@ -178,10 +227,15 @@ local function report(kind)
         end
         local totals
         totals, message, code = node.totals { sales = kind.sales, bounds = bounds, by = by,
-            only = { event = req.event, user = req.user, method = req.method } }
+            only = { production = req.production, event = req.event, user = req.user, method = req.method } }
         if not totals then return nil, message, code, "choose a shorter period, or fewer groups with --by" end
-        local rows, columns = sorted_rows(kind, totals, groups, zone, first_day), columns_of(kind, groups)
+        local rows, position = page_of(sorted_rows(kind, totals, groups, zone, days), req)
+        local columns = columns_of(kind, groups, req.titles)
+        if req.titles then add_titles(rows) end
         if req.csv then return as_csv(kind, rows, columns) end
+        if position then
+            rows[#rows + 1] = { more = true, next = next_command(kind.sales and "sales" or "takings", req, position) }
+        end
         return rows, { columns = columns }
     end
 end
@@ -198,15 +252,19 @@ local function options_of(kind, extra)
         { "zone", "string", help = "the time zone of the days; the default is `web.shop.time_zone`, or else UTC" },
         { "by", "string", meta = "GROUP[,GROUP...]", default = kind.by,
             help = "the groups, in sort order: any of " .. table.concat(kind.groups, ", ") },
+        { "production", "string", meta = "ID", help = "only the dates of this production" },
         { "event", "event", meta = "E", help = "only this event, which may have been removed" },
         { "user", "string", meta = "NAME", help = "only what this user recorded" },
+        { "titles", "bool", help = "add the title of each row's production or event, and the event's start" },
+        { "limit", "int", meta = "N", help = "return at most this many rows" },
+        { "after", "int", meta = "N", help = "skip this many rows" },
         { "csv", "bool", help = "return a CSV file for a spreadsheet, as a string" },
         extra,
     }
 end
 
 local ERRORS = {
-    BADARG = "The period, the time zone or a group is invalid.",
+    BADARG = "The period, the time zone, a group or the page is invalid.",
     LIMIT = "The report has more than 50,000 rows.",
     NOTREADY = "The cluster has not reached feature level 3.",
 }
@@ -215,7 +273,7 @@ return {
     command {
         name = "takings", kind = "node", group = "orders", access = "operator",
         staff_role = "cashier",
-        since = "0.3.0", response = "Takings[]|string",
+        since = "0.3.0", response = "(Takings|More)[]|string",
         summary = "Report the money received and refunded, by day, user and method",
         example = "takings --from 2026-05-01 --to 2026-05-31 --zone Europe/Berlin",
         description = [[Adds up the ledger's payments and refunds in a period, separately for each currency. An unpaid
@@ -228,7 +286,7 @@ return {
     command {
         name = "sales", kind = "node", group = "orders", access = "operator",
         staff_role = "manager",
-        since = "0.3.0", response = "Sales[]|string",
+        since = "0.3.0", response = "(Sales|More)[]|string",
         summary = "Report the tickets sold, by event, category and ticket type",
         example = "sales --from 2026-01-01 --by event,category",
         description = [[Adds up the tickets that were booked in a period, whether or not they are paid, separately for

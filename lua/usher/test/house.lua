@@ -147,7 +147,8 @@ local function add_events(self, options, taken, blocked)
     end
 end
 
-local USER = { name = true, access = true, roles = true, guest = true }
+local USER = { name = true, access = true, staff_role = true, roles = true, guest = true }
+local STAFF_ACCESS = { door = "client", cashier = "operator", manager = "operator" }
 local ACCESS = { public = true, client = true, operator = true, admin = true }
 
 -- Returns an error message if `user` is not a valid user, so that a typo does not silently select other permissions.
@@ -161,6 +162,9 @@ local function user_error(user)
     if user.access ~= nil and not ACCESS[user.access] then
         return ("there is no access level '%s'; there are public, client, operator, admin"):format(
             tostring(user.access))
+    end
+    if user.staff_role ~= nil and not STAFF_ACCESS[user.staff_role] then
+        return ("there is no staff role '%s'; there are door, cashier, manager"):format(tostring(user.staff_role))
     end
     local roles = user.roles or {}
     if type(roles) ~= "table" or next(roles) ~= nil and #roles == 0 then
@@ -714,14 +718,14 @@ end
 function House:picture(event) return plan.picture(event_of(self, event)) end
 
 --- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
----@param user { name?: string, access?: string, roles?: string[], guest?: string } The user. `access` defaults to
---- `"client"`. `guest` is the customer ID of a guest of the shop.
+---@param user { name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string } The user.
+--- `access` defaults to `"client"`, and `staff_role` replaces it. `guest` is the customer ID of a guest of the shop.
 ---@return House house A view that shares its state with the original.
 function House:as(user)
     local wrong = user_error(user)
     if wrong then words.fail(wrong) end
-    local who = { name = user.name or user.guest and "guest" or "test", access = user.access or "client",
-        roles = user.roles, guest = user.guest }
+    local who = { name = user.name or user.guest and "guest" or "test", roles = user.roles, guest = user.guest,
+        access = STAFF_ACCESS[user.staff_role] or user.access or "client", staff_role = user.staff_role }
     return setmetatable({ user = who }, { __index = function(_, key) return self[key] end,
         __newindex = function(_, key, value) self[key] = value end })
 end

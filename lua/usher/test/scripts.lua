@@ -2,6 +2,7 @@
 --- that they talk to (docs/guides/test-plugin.md).
 local core = require "usher.test.core"
 local script_side = require "usher.test.script_side"
+local staff = require "engine.staff"
 local url = require "usher.url"
 local words = require "usher.test.words"
 
@@ -50,7 +51,7 @@ end
 local function rejection_status(route, user, body)
     local needed = LEVELS[route.access]
     if needed > 0 and (not user or user.guest) then return 401 end
-    if needed > 0 and LEVELS[user.access] < needed then return 403 end
+    if needed > 0 and not staff.may_use(user, route) then return 403 end
     return #body > route.max_body and 413 or nil
 end
 
@@ -101,7 +102,7 @@ function House:request(line, options)
         raw_headers = headers, address = "192.0.2.1", site = script_side.SITE,
         guest = route.access == "guest" and (user and user.guest or "guest") or nil,
         user = LEVELS[route.access] > 0 and user and { name = user.name, access = user.access,
-            roles = json.list(user.roles or {}) } or nil })
+            staff_role = user.staff_role, roles = json.list(user.roles or {}) } or nil })
 end
 
 -- ---- Timers ----
@@ -198,8 +199,9 @@ function House:node_command(name, req)
         local command = owner.commands[name]
         if command then
             local user = { name = self.user.name or "", access = self.user.access or "admin",
-                roles = json.list(self.user.roles or {}) }
-            if LEVELS[user.access] < LEVELS[command.access or "client"] then
+                staff_role = self.user.staff_role, roles = json.list(self.user.roles or {}) }
+            if not staff.may_use(user, { access = command.access or "client",
+                staff_role = command.staff_role or command.access == "operator" and "none" or nil }) then
                 return nil, { code = "NOPERM", message = ("`%s` needs a higher access level"):format(name) }
             end
             local ok, result = pcall(owner.vm.runtime.node_command, command.run, { user = user }, req or {})

@@ -8,9 +8,11 @@
  * the same committed entries. */
 #include "script/queries/ledger_totals.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "store/ledger/ledger.h"
 
@@ -301,8 +303,55 @@ static uint32_t bounds_passed(const struct report_run *run, uint64_t time_ms)
     return low;
 }
 
+void report_close(struct report_run *run)
+{
+    row_table_close(&run->result);
+    row_table_close(&run->productions);
+}
+
+/* Returns the length of the ID of the event's production, or 0 if it has none. A date's ID is its
+ * production's ID, a hyphen and a number. lua/engine/productions.lua writes the keys. A date that
+ * was removed has no key, and counts for its production as long as that exists. */
+static size_t production_id_length(const struct store *s, struct span event)
+{
+    size_t digits = event.len;
+    while (digits > 0 && event.data[digits - 1] >= '0' && event.data[digits - 1] <= '9') {
+        digits--;
+    }
+    if (digits < 2 || digits == event.len || event.data[digits - 1] != '-') {
+        return 0;
+    }
+    char key[2 * ID_BYTES_MAX + 32];
+    struct span id = span_make(event.data, digits - 1), value;
+    if (store_event(s, event) != NULL) {
+        (void)snprintf(key, sizeof key, "\1production-date:%.*s:%.*s", SPAN_ARG(id),
+                       SPAN_ARG(event));
+    } else {
+        (void)snprintf(key, sizeof key, "\1production:%.*s", SPAN_ARG(id));
+    }
+    return store_kv(s, span_of(key), &value) ? id.len : 0;
+}
+
+/* Sets a row's production from its event. Returns false if memory runs out. */
+static bool set_production(struct report_run *run, const struct store *s, struct report_row *row)
+{
+    struct span event = row->fields[REPORT_EVENT];
+    uint32_t known = run->productions.count;
+    struct stored_row *cached =
+        find_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
+    if (cached == NULL) {
+        return false;
+    }
+    if (run->productions.count > known) {
+        cached->sums[0] = (int64_t)production_id_length(s, event);
+    }
+    row->fields[REPORT_PRODUCTION] = span_make(event.data, (size_t)cached->sums[0]);
+    return true;
+}
+
 struct interval_target {
     struct report_run *run;
+    const struct store *store;
     uint32_t interval;
 };
 
@@ -314,6 +363,11 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
     bool is_money = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
     if (is_money == run->sales) {
         return 0;
+    }
+    bool by_production =
+        run->group_by[REPORT_PRODUCTION] || run->only[REPORT_PRODUCTION].data != NULL;
+    if (by_production && !set_production(run, target->store, row)) {
+        return error_set(e, ERR_NOMEM, "out of memory for the report");
     }
     for (int i = 0; i < REPORT_FIELDS; i++) {
         if (run->only[i].data != NULL && !span_eq(run->only[i], row->fields[i])) {
@@ -335,7 +389,7 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
     if (passed == 0 || passed == run->bounds_count) {
         return 0;
     }
-    struct interval_target target = { run, passed - 1 };
+    struct interval_target target = { run, s, passed - 1 };
     return run->sales ? visit_sales(&entry, add_to_report, &target, e)
                       : visit_money(&entry, add_to_report, &target, e);
 }
@@ -393,8 +447,9 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
         return report_entries(run, s, block, e);
     }
     run->entries_read += BLOCK_ENTRIES;
-    return outside ? 0
-                   : report_totals((struct interval_target){ run, passed - 1 }, &block->totals, e);
+    return outside
+               ? 0
+               : report_totals((struct interval_target){ run, s, passed - 1 }, &block->totals, e);
 }
 
 int report_continue(const struct ledger_summaries *all, const struct store *s,

@@ -18,6 +18,7 @@ enum report_field {
     REPORT_EVENT,
     REPORT_CATEGORY,
     REPORT_TYPE,
+    REPORT_PRODUCTION, /* The ledger does not store it. A report derives it from the event. */
     REPORT_FIELDS
 };
 
@@ -65,7 +66,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
 /* Returns the number of committed entries. The store must not be rewound. */
 uint32_t ledger_committed_count(struct store *s);
 
-/* A report in progress. Zero it, set the members up to `entries`, and close `result` at the end. */
+/* A report in progress. Zero it, set the members up to `entries`, and call report_close() at the
+ * end. */
 struct report_run {
     /* Ascending times in ms since 1970, at least two. Interval i includes bounds[i] and excludes
      * bounds[i + 1]. */
@@ -78,7 +80,10 @@ struct report_run {
 
     uint32_t entries_read;
     struct row_table result;
+    /* One row for each event that was seen, which caches the length of its production's ID. */
+    struct row_table productions;
 };
+void report_close(struct report_run *run); /* It may be called more than once. */
 /* Continues a report, and sets *done when run->result is complete. Returns 0, ERR_NOMEM, or
  * ERR_LIMIT if there are more than REPORT_ROWS_MAX rows or a sum does not fit in 64 bits. */
 int report_continue(const struct ledger_summaries *all, const struct store *s,

@@ -224,8 +224,8 @@ int node_search(lua_State *L)
 /* The Lua stack of node.totals. The options keep the strings of the filters alive. */
 enum { AT_OPTIONS = 1, AT_BOUNDS, AT_RUN, AT_ROWS };
 
-static const char *const field_names[REPORT_FIELDS] = { "currency", "user",     "method",
-                                                        "event",    "category", "type" };
+static const char *const field_names[REPORT_FIELDS] = { "currency", "user", "method",    "event",
+                                                        "category", "type", "production" };
 static const char *const sum_names[REPORT_SUMS] = { "payments", "received",      "refunded",
                                                     "tickets",  "ticket_prices", "charges" };
 
@@ -261,7 +261,7 @@ static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
     if (at < run->result.count) {
         return await_next_iteration(L, at, convert_one_slice);
     }
-    row_table_close(&run->result);
+    report_close(run);
     return 1;
 }
 
@@ -276,7 +276,7 @@ static int report_one_slice(lua_State *L, int status, lua_KContext context)
     struct error e;
     bool done;
     if (report_continue(&q->summaries, store, run, begin_slice(q, SLICE_NS), &done, &e) != 0) {
-        row_table_close(&run->result);
+        report_close(run);
         return push_failure(L, &e);
     }
     if (!done) {
@@ -290,7 +290,7 @@ static int report_one_slice(lua_State *L, int status, lua_KContext context)
 static int free_report(lua_State *L)
 {
     struct report_run *run = lua_touserdata(L, 1);
-    row_table_close(&run->result);
+    report_close(run);
     return 0;
 }
 

@@ -21,6 +21,10 @@ object("FoundOrder", "An order that matches a search. The command `order` return
 object("ReportGroup", "The group that a row of a report adds up. A row has the fields that `--by` names, unless they "
     .. "are empty.", {
     { "day?", "string", "The day in the report's time zone, such as `2026-05-01`." },
+    { "month?", "string", "The month in the report's time zone, such as `2026-05`." },
+    { "production?", "string", "The production's ID. It is absent for events without a production." },
+    { "title?", "string", "With `--titles`, the title of the event or production, if it still exists." },
+    { "starts_at?", "time", "With `--titles`, when the event starts." },
     { "user?", "string", "The user who recorded the entries. It is absent for the shop's guests." },
     { "event?", "string", "The event's ID. Money and charges belong to the first event of their order." },
     { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
