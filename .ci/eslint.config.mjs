@@ -22,6 +22,6 @@ const rules = {
 
 export default [
     { files: ["src/page/**/*.js", "contrib/example-shop/**/*.js"], languageOptions: { globals: globals.browser }, rules },
-    { files: ["src/page/**/words/*.js"], rules: { "max-len": "off" } }, // Each translation stays on one line.
+    { files: ["src/page/**/words/**/*.js"], rules: { "max-len": "off" } }, // Each translation stays on one line.
     { files: ["spec/page/**/*.js", "contrib/example-shop/**/*.mjs"], languageOptions: { globals: { ...globals.node, ...globals.browser } }, rules },
 ];

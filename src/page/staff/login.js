@@ -69,6 +69,20 @@ const isStaff = (user) => user.staff_role !== undefined || user.access === "oper
 /** Returns the Authorization header of this tab's login, or null. @returns {string|null} */
 export const storedLogin = () => tabStore.getItem(LOGIN_KEY) ?? loadCheckInSession()?.login ?? null;
 
+/** Returns a link that logs in with an API key. The key is in the fragment, which browsers do not send to the server or a proxy.
+ * @param {string} key */
+export const loginLink = (key) => `${location.origin}${publicPath("/staff")}#key=${key}`;
+
+/** If the page was opened with a login link, makes its key the login of this tab and removes it from the address bar.
+ * Returns whether there was a key. */
+export function adoptLinkedKey() {
+    const key = /^#key=(usher_[\w-]+)$/.exec(location.hash)?.[1];
+    if (!key) return false;
+    tabStore.setItem(LOGIN_KEY, authorizationHeader("", key));
+    history.replaceState(null, "", location.pathname);
+    return true;
+}
+
 /** Returns the logged-in user, or null if the visitor does not have staff access.
  * @returns {Promise<User|null>} */
 export async function currentUser() {

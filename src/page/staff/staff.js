@@ -6,7 +6,7 @@ import { nodePath, publicPath } from "../shared/paths.js";
 import { can, loadPermissions } from "./data/access.js";
 import { runCommand } from "./data/ask.js";
 import { setZone } from "./data/words.js";
-import { currentUser, logOut, loginForm } from "./login.js";
+import { adoptLinkedKey, currentUser, logOut, loginForm } from "./login.js";
 import { LANGUAGES, assetsLoaded, useWords } from "./parts/assets.js";
 import { navigate } from "./parts/go.js";
 import { errorBox } from "./parts/problem.js";
@@ -93,6 +93,9 @@ async function openCurrentView(user, venue) {
     return module[opener]({ params, query: new URLSearchParams(location.search), user, venue });
 }
 
+/** Returns whether the address differs from that of the current view only in its fragment. */
+const isSameView = () => location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
+
 /** Returns whether the current view may be replaced. If it has unsaved changes, the user decides. The address has already changed
  * at this point, so it is restored while the user decides. */
 async function mayLeave() {
@@ -150,6 +153,8 @@ function handleLinkClick(event) {
 }
 
 async function start() {
+    adoptLinkedKey();
+    window.addEventListener("hashchange", () => adoptLinkedKey() && location.reload());
     await Promise.all([assetsLoaded(), loadTranslations(Object.keys(LANGUAGES), (code) => import(`../shared/words/${code}.js`))]);
     const settings = await request("GET", "/shop/settings", undefined, { retry: false }).catch(() => ({}));
     const venue = settings.name || t("box-office");
@@ -162,7 +167,8 @@ async function start() {
     await loadPermissions();
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
-    window.addEventListener("popstate", () => show(user, venue, false));
+    // A link to a fragment, such as the skip link, also causes this event, but must not replace the view.
+    window.addEventListener("popstate", (event) => event.isTrusted && isSameView() || show(user, venue, false));
     window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);
 }

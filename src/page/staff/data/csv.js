@@ -8,16 +8,25 @@ const FORMULA = /^[\s\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]*[=+\-@\uff1d\
  * @param {number} minor @param {string|null|undefined} currency */
 export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[currency] ?? 2 : 0);
 
-/** Formats one CSV cell. Text is always quoted. @param {string|number|null|undefined} value */
-export function cell(value) {
-    if (typeof value === "number") return String(value);
+/** Returns the decimal mark that a spreadsheet expects. It depends on the user's region, so the browser's own locale decides,
+ * even if the page is in another language. */
+const decimalMark = () => (1.5).toLocaleString(navigator.language).includes(",") ? "," : ".";
+
+/** Formats one CSV cell. Text is always quoted.
+ * @param {string|number|null|undefined} value @param {string} mark The decimal mark. */
+function cell(value, mark) {
+    if (typeof value === "number") return String(value).replace(".", mark);
     const text = (value ?? "").toString();
     return `"${(FORMULA.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`;
 }
 
-/** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8.
+/** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8. Where numbers have a decimal comma,
+ * spreadsheets expect semicolons between the cells.
  * @param {(string|number|null|undefined)[][]} rows The first row holds the column names. */
-export const csv = (rows) => `\ufeff${rows.map((row) => row.map(cell).join(",")).join("\r\n")}\r\n`;
+export function csv(rows) {
+    const mark = decimalMark(), separator = mark === "," ? ";" : ",";
+    return `\ufeff${rows.map((row) => row.map((value) => cell(value, mark)).join(separator)).join("\r\n")}\r\n`;
+}
 
 /** Makes the browser download a text as a CSV file. @param {string} name @param {string} text */
 export function download(name, text) {

@@ -23,6 +23,9 @@ let zone = DEVICE_ZONE;
 /** Sets the venue's time zone. Without one, the zone of this device is used. @param {string|undefined} timeZone */
 export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 
+/** Returns the name of the time zone in which the box office shows times. */
+export const venueZone = () => zone;
+
 /** Returns the attributes of an event that starts at a local time of the venue. The server converts the time.
  * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
 export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });

@@ -23,14 +23,18 @@ async function loadArea(area) {
 }
 
 /** Starts loading words/AREA/, and returns a function that translates its keys like translate(). A key that the area lacks is
- * looked up in words/common/. The function must not be called at the top level of a module, because the messages arrive later.
+ * looked up in words/common/, and an unknown key is returned unchanged. The function must not be called at the top level of a
+ * module, because the messages arrive later.
  * @param {string} area @returns {(key: string, values?: Record<string, string|number>) => string} */
 export function useWords(area) {
     for (const name of ["common", area]) if (!loading.has(name)) loading.set(name, loadArea(name));
     return (key, values) => {
         if (!loadedAreas.has(area)) throw new Error(`the text "${key}" was requested before words/${area}/ had loaded`);
-        const own = `${area}:${key}`, text = translate(own, values);
-        return text === own ? translate(`common:${key}`, values) : text;
+        for (const name of [`${area}:${key}`, `common:${key}`]) {
+            const text = translate(name, values);
+            if (text !== name) return text;
+        }
+        return key;
     };
 }
 

@@ -1,15 +1,18 @@
 /* Common rules that staff can add to the policy with one click. See docs/reference/lua-api.md. */
 import { h } from "../../shared/dom.js";
+import { useWords } from "./assets.js";
 
-/** The label and the Lua source of each rule. @type {[string, string][]} */
+const t = useWords("admin");
+
+/** The key of the label and the Lua source of each rule. @type {[string, string][]} */
 export const COMMON_RULES = [
-    ["Limit each customer to 6 seats", "rules.online(rules.max_per_customer(6))"],
-    ["Prevent single empty seats", "rules.online(rules.no_orphans { aisles = true })"],
-    ["Require adjacent seats", "rules.online(rules.adjacent {})"],
-    ["Limit student tickets to 20", "rules.quota { student = 20 }"],
-    ["End sales 30 minutes before the start", "rules.online(rules.window { to = \"-30m\" })"],
-    ["Limit sales to 90% of capacity", "rules.occupancy { percent = 90 }"],
-    ["Sell whole tables only", "rules.online(rules.whole_tables {})"],
+    ["rule-limit", "rules.online(rules.max_per_customer(6))"],
+    ["rule-orphans", "rules.online(rules.no_orphans { aisles = true })"],
+    ["rule-adjacent", "rules.online(rules.adjacent {})"],
+    ["rule-quota", "rules.quota { student = 20 }"],
+    ["rule-window", "rules.online(rules.window { to = \"-30m\" })"],
+    ["rule-occupancy", "rules.occupancy { percent = 90 }"],
+    ["rule-tables", "rules.online(rules.whole_tables {})"],
 ];
 
 /** Returns the policy source with a rule inserted at the start of its `rules` list, which is created if necessary. Returns null
@@ -33,6 +36,6 @@ export function withRule(source, rule) {
 
 /** @param {(rule: string) => void} onChoose */
 export function commonRules(onChoose) {
-    return h("details", { class: "ready" }, h("summary", null, "Common rules"), h("ul", null, COMMON_RULES.map(([label, rule]) =>
-        h("li", null, h("button", { class: "quiet", title: rule, onclick: () => onChoose(rule) }, label)))));
+    return h("details", { class: "ready" }, h("summary", null, t("common-rules")), h("ul", null, COMMON_RULES.map(([key, rule]) =>
+        h("li", null, h("button", { class: "quiet", title: rule, onclick: () => onChoose(rule) }, t(key))))));
 }

@@ -3,12 +3,15 @@ import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { runCommand, fetchAll } from "../data/ask.js";
 import { shortTime } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
 import { createEditor } from "../parts/editor.js";
 import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
 import { commonRules, withRule } from "../parts/ready_rules.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
 
 /** @typedef {{ version: number, name?: string, author: string, time: number, active: boolean, restored?: number }} Version */
+
+const t = useWords("admin");
 
 const MAIN = "policy.lua", DAY_MS = 86400000;
 
@@ -30,18 +33,23 @@ function errorLocation(error) {
 /** @param {string} text */
 const statusNote = (text) => h("p", { class: "note", role: "status" }, text);
 
+/** Returns a note for each warning of `policy check`. @param {{ warnings?: string[] }} checked */
+const warningNotes = ({ warnings = [] }) => warnings.map((text) => h("p", { class: "note bad", role: "alert" }, text));
+
 /** The state of the view: the files being edited, the deployed version, and the actions that work on them. */
 class PolicyWorkspace {
     /** The source of each file, including edits that have not been deployed. @type {Record<string, string>} */
     #files = {};
+    /** The files as they were last loaded or deployed, as JSON. */
+    #savedFiles = "{}";
     #openFile = MAIN;
     /** The active version. Deploys and rollbacks send it as `expect`, so they fail if another admin was faster. */
     #version = 0;
     result = h("div", { class: "stack" });
-    tabs = h("div", { class: "tabs files", role: "group", "aria-label": "Files" });
+    tabs = h("div", { class: "tabs files", role: "group", "aria-label": t("files") });
     history = h("ol", { class: "versions" });
     /** @type {ReturnType<typeof createEditor>} */
-    editor = createEditor({ name: "Policy source (Lua)", changed: () => { this.#files[this.#openFile] = this.editor.value; } });
+    editor = createEditor({ name: t("source"), changed: () => { this.#files[this.#openFile] = this.editor.value; } });
 
     /** Loads the version history and opens the active version in the editor. */
     async load() {
@@ -49,9 +57,13 @@ class PolicyWorkspace {
         await this.#openVersion(this.#version);
     }
 
+    /** Returns whether the editor holds changes that have not been deployed. */
+    hasUnsavedChanges() { return JSON.stringify(this.#files) !== this.#savedFiles; }
+
     /** @param {number} version */
     async #openVersion(version) {
         this.#files = await filesOf(version);
+        this.#savedFiles = JSON.stringify(this.#files);
         this.#showFile(MAIN);
     }
 
@@ -79,7 +91,7 @@ class PolicyWorkspace {
                 this.#showFile(at.file);
                 this.editor.mark(at.line);
                 fill(this.result, errorBox(error,
-                    h("button", { onclick: () => this.editor.jump(at.line) }, `Go to line ${at.line}`)));
+                    h("button", { onclick: () => this.editor.jump(at.line) }, t("go-to-line", { line: at.line }))));
             }
         });
         return button;
@@ -90,30 +102,31 @@ class PolicyWorkspace {
         const versions = await runCommand("policies");
         this.#version = versions[0]?.version ?? 0;
         fill(this.history, versions.map((version) => this.#historyItem(version)),
-            h("li", { class: this.#version === 0 ? "active" : null }, h("strong", null, "default"),
-                h("span", { class: "soft small" }, "anyone can book any available seat"),
+            h("li", { class: this.#version === 0 ? "active" : null }, h("strong", null, t("default")),
+                h("span", { class: "soft small" }, t("about-default")),
                 this.#version > 0 && this.#rollbackButton(0)));
     }
 
     /** @param {Version} entry */
     #historyItem({ version, name, author, time, active, restored }) {
-        const label = (name || "unnamed") + (restored === undefined ? "" : " (restored)");
+        const label = (name || t("unnamed")) + (restored === undefined ? "" : ` (${t("restored")})`);
         return h("li", { class: active ? "active" : null }, h("strong", null, `${version}  `, h("bdi", null, label)),
-            h("span", { class: "soft small" }, shortTime(time), author && [" by ", h("bdi", null, author)], active && ", active"),
+            h("span", { class: "soft small" }, shortTime(time), author && [` ${t("by")} `, h("bdi", null, author)],
+                active && `, ${t("active")}`),
             !active && this.#rollbackButton(version));
     }
 
     /** Returns a button that deploys an earlier version again, after confirmation.
      * @param {number} version @returns {HTMLButtonElement} */
     #rollbackButton(version) {
-        const name = version === 0 ? "the default" : `version ${version}`;
-        return this.actionButton("Roll back", { "aria-label": `Roll back to ${name}` }, async () => {
-            if (!await confirmDialog(`Roll back to ${version === 0 ? "the default rules" : name}?`, "Roll back",
-                { text: "The change takes effect immediately on all nodes." })) return;
+        const target = version === 0 ? "default" : "version";
+        return this.actionButton(t("roll-back"), { "aria-label": t(`roll-back-${target}`, { version }) }, async () => {
+            const text = [t("roll-back-text"), this.hasUnsavedChanges() ? t("unsaved-text") : ""].join(" ");
+            if (!await confirmDialog(t(`roll-back-${target}-question`, { version }), t("roll-back"), { text })) return;
             const deployed = await runCommand("rollback-policy", { version, expect: this.#version });
             await this.#loadHistory();
             await this.#openVersion(deployed.version);
-            fill(this.result, statusNote(`Version ${deployed.version} is active. It is a copy of ${name}.`));
+            fill(this.result, statusNote(t(`rolled-back-${target}`, { active: deployed.version, version })));
         });
     }
 
@@ -124,15 +137,15 @@ class PolicyWorkspace {
 
     /** Checks the edited policy without deploying it. */
     async check() {
-        await this.#runPolicyCommand("check");
-        fill(this.result, statusNote("The policy is valid and defines the rules for every event."));
+        const checked = await this.#runPolicyCommand("check");
+        fill(this.result, statusNote(t("policy-valid")), warningNotes(checked));
     }
 
     /** Replays past requests against the edited policy and shows the report.
      * @param {string} period "day", "week", or "last" for the last 1,000 requests. */
     async rehearse(period) {
         await this.#runPolicyCommand("check");
-        fill(this.result, h("p", { class: "soft", role: "status" }, "Replaying past requests. Sales are not affected…"));
+        fill(this.result, h("p", { class: "soft", role: "status" }, t("rehearsing")));
         const midnight = new Date().setHours(0, 0, 0, 0);
         const range = period === "last" ? { last: 1000 } : { since: String(period === "day" ? midnight : midnight - 6 * DAY_MS) };
         const [report, events] = await Promise.all([this.#runPolicyCommand("rehearse", range), fetchAll("events")]);
@@ -142,15 +155,16 @@ class PolicyWorkspace {
 
     /** Shows how the edited policy differs from the active one, and deploys it after confirmation. */
     async deploy() {
-        await this.#runPolicyCommand("check");
-        const text = h("div", { class: "stack" },
-            h("p", null, "The rules will apply to all new requests. Existing bookings are not affected."),
+        const checked = await this.#runPolicyCommand("check");
+        const text = h("div", { class: "stack" }, warningNotes(checked),
+            h("p", null, t("deploy-text")),
             renderDiff(await this.#runPolicyCommand("diff")));
-        if (!await confirmDialog("Deploy these rules?", "Deploy", { text })) return;
-        const deployed = await runCommand("deploy-policy", { source: JSON.stringify(this.#files), expect: this.#version });
+        if (!await confirmDialog(t("deploy-question"), t("deploy"), { text })) return;
+        const source = JSON.stringify(this.#files);
+        const deployed = await runCommand("deploy-policy", { source, expect: this.#version });
+        this.#savedFiles = source;
         await this.#loadHistory();
-        fill(this.result, statusNote(deployed.already ? "These rules are already active."
-            : `Version ${deployed.version} is active on all nodes.`));
+        fill(this.result, statusNote(deployed.already ? t("already-active") : t("deployed", { version: deployed.version })));
     }
 
     /** Inserts a rule into the main file and selects its line. @param {string} rule The rule's Lua source. */
@@ -159,32 +173,32 @@ class PolicyWorkspace {
         if (source === null) return;
         this.#files[MAIN] = source;
         this.#showFile(MAIN);
-        announce(`Added ${rule} to the policy`);
+        announce(t("rule-added", { rule }));
         this.editor.jump(source.slice(0, source.indexOf(rule)).split("\n").length);
     }
 }
 
 /** Returns the Check, Rehearse and Deploy buttons. @param {PolicyWorkspace} workspace */
 function toolbar(workspace) {
-    const period = h("select", { id: "since", "aria-label": "Requests to rehearse" },
-        h("option", { value: "day" }, "Today's requests"), h("option", { value: "week" }, "Last 7 days"),
-        h("option", { value: "last" }, "Last 1,000 requests"));
-    return h("div", { class: "line" }, workspace.actionButton("Check", { id: "check" }, () => workspace.check()),
+    const period = h("select", { id: "since", "aria-label": t("rehearse-period") },
+        ["day", "week", "last"].map((value) => h("option", { value }, t(`period-${value}`))));
+    return h("div", { class: "line" }, workspace.actionButton(t("check"), { id: "check" }, () => workspace.check()),
         h("span", { class: "line group" },
-            workspace.actionButton("Rehearse", { id: "rehearse" }, () => workspace.rehearse(period.value)), period),
+            workspace.actionButton(t("rehearse"), { id: "rehearse" }, () => workspace.rehearse(period.value)), period),
         h("span", { class: "space" }),
-        workspace.actionButton("Deploy", { class: "primary", id: "deploy" }, () => workspace.deploy()));
+        workspace.actionButton(t("deploy"), { class: "primary", id: "deploy" }, () => workspace.deploy()));
 }
 
 export async function open() {
     const workspace = new PolicyWorkspace();
     await workspace.load();
-    return { title: "Rules", element: h("div", { class: "stack" }, h("h1", null, "Rules"),
-        h("p", { class: "soft" }, "Rules control who can book which seats, how long holds last, and what tickets cost."),
+    const element = h("div", { class: "stack" }, h("h1", null, t("nav-rules")),
+        h("p", { class: "soft" }, t("about-rules")),
         h("div", { class: "rules-desk" },
             h("div", { class: "stack" }, commonRules((rule) => workspace.addRule(rule)), workspace.tabs,
                 workspace.editor.element, toolbar(workspace), workspace.result),
-            h("aside", { "aria-label": "Versions" }, h("h2", null, "Versions"), workspace.history))) };
+            h("aside", { "aria-label": t("versions") }, h("h2", null, t("versions")), workspace.history)));
+    return { title: t("nav-rules"), element, unsaved: () => workspace.hasUnsavedChanges() };
 }
 
 /** Renders the output of `policy diff`, with added and removed lines highlighted. @param {string} text */

@@ -1,0 +1,41 @@
+--- Checks that the pages are translated completely, and that the box office's routes lead to existing modules.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+
+local function check(folder)
+    local status, out, err = process.run { "node", "spec/page/support/check_words.mjs", folder }
+    assert.equal(0, status, err)
+    return out
+end
+
+describe("the pages' translations", function()
+    it("have every key in every language, with the same placeholders", function()
+        assert.equal("", check "src/page")
+    end)
+
+    it("are reported if they have a gap", function()
+        local dir = cluster.directory()
+        finally(function() process.run { "rm", "-r", dir } end)
+        process.run { "mkdir", "-p", dir .. "/staff/words/demo" }
+        for language, text in pairs { en = 'a: "A {n}"', de = 'a: "A {m}"', fr = 'a: "A {n}", b: "B"' } do
+            files.write(("%s/staff/words/demo/%s.js"):format(dir, language), ("export default { %s };"):format(text))
+        end
+        files.write(dir .. "/staff/view.js", 'const t = useWords("demo"); t("a", { n: 1 }); t("c");')
+        assert.equal('staff/words/demo/de.js: "a" has other placeholders\n'
+            .. 'staff/words/demo/fr.js: "b" is not in English\n'
+            .. 'staff/words/demo/es.js: "a" is missing\n'
+            .. 'staff/view.js: "c" is unknown\n', check(dir))
+    end)
+end)
+
+describe("the box office's routes", function()
+    it("name modules that exist", function()
+        local count = 0
+        for module in files.read("src/page/staff/routes.js"):gmatch '"([%w_/]+%.js)"' do
+            assert(io.open("src/page/staff/" .. module)):close()
+            count = count + 1
+        end
+        assert.truthy(count > 10)
+    end)
+end)

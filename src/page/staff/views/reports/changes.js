@@ -1,0 +1,77 @@
+/* The audit trail: who changed what, and when. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { fetchAll } from "../../data/ask.js";
+import { csv, download } from "../../data/csv.js";
+import { dateAndTime, formatNumber } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { choiceField, emptyReport, filteredReport, moreButton, readPage, sheetTime, userName } from "./report.js";
+
+/** @typedef {{ time: number, user: string, kind: string, action: string, subject: string,
+ *   details?: Record<string, any> }} AuditEntry */
+
+const t = useWords("reports");
+
+const KINDS = ["production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin"];
+
+/** Translates a word of an entry, or returns it unchanged if it has no translation, such as a price category.
+ * @param {string} prefix @param {string} word */
+function wordFor(prefix, word) {
+    const text = t(`${prefix}-${word}`);
+    return text === `${prefix}-${word}` ? word : text;
+}
+
+/** Formats the value of the detail `name`. @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
+function valueText(value, name, entry) {
+    if (value === undefined || value === null) return "–";
+    if (typeof value === "boolean") return t(value ? "yes" : "no");
+    if (name === "staff_role") return wordFor("role", value);
+    if (name === "status" && entry.kind === "production") return wordFor("value", value);
+    if (typeof value !== "number") return typeof value === "object" ? JSON.stringify(value) : value;
+    if (name.endsWith("_at")) return dateAndTime(value);
+    return name === "amount" ? money(value, entry.details?.currency) : formatNumber(value);
+}
+
+/** Returns one line of text for each detail of an entry, such as "Title: Hamlte → Hamlet". @param {AuditEntry} entry */
+function detailLines(entry) {
+    return Object.entries(entry.details ?? {}).map(([name, value]) => {
+        const sides = typeof value === "object" && ("from" in value || "to" in value) ? [value.from, value.to] : [value];
+        return t("detail", { name: wordFor("field", name),
+            value: sides.map((side) => valueText(side, name, entry)).join(" → ") });
+    });
+}
+
+/** @param {Record<string, string>} filters */
+async function load({ kind }) {
+    /** @param {string} [after] */
+    const read = (after) => readPage("usher:audit", { kind: kind || undefined }, after);
+    const page = await read();
+    if (page.rows.length === 0) return emptyReport(t("no-changes"));
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("when")], [t("who")], [t("what")], [t("details"), "details"]];
+    /** @param {AuditEntry} entry */
+    const render = (entry) => tableRow(columns, [dateAndTime(entry.time), h("bdi", null, userName(entry.user, t("local-admin"))),
+        [h("strong", null, wordFor("kind", entry.kind), " ", h("bdi", null, entry.subject)), " ",
+            h("span", { class: "badge" }, wordFor("action", entry.action))],
+        h("ul", null, detailLines(entry).map((line) => h("li", null, h("bdi", null, line))))]);
+    const body = h("tbody", null, page.rows.map(render));
+    return h("div", { class: "stack changes" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-changes"))),
+        moreButton(body, page.after, read, render));
+}
+
+/** @param {Record<string, string>} filters */
+async function exportCsv({ kind }) {
+    /** @type {AuditEntry[]} */
+    const entries = await fetchAll("usher:audit", { kind: kind || undefined, limit: 200 }, Infinity);
+    download(`${t("file-changes")}.csv`, csv([["when", "who", "kind", "name", "action", "details"].map((key) => t(key)),
+        ...entries.map((entry) => [sheetTime(entry.time), userName(entry.user, t("local-admin")), wordFor("kind", entry.kind),
+            entry.subject, wordFor("action", entry.action), detailLines(entry).join("; ")])]));
+}
+
+/** @param {URLSearchParams} query */
+export function openChanges(query) {
+    /** @type {[string, string][]} */
+    const kinds = KINDS.map((kind) => [kind, t(`kind-${kind}`)]);
+    return filteredReport([choiceField("kind", t("kind"), [["", t("all-kinds")], ...kinds], query.get("kind"))], load, exportCsv);
+}

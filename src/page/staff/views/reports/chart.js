@@ -1,0 +1,37 @@
+/* A bar chart of amounts over time. It is drawn with HTML, so its text keeps its size on any screen. Screen readers and keyboard
+ * users get the same figures from the table below it. */
+import { h } from "../../../shared/dom.js";
+
+/** One bar: the text under it, the text of its tooltip, and its value.
+ * @typedef {{ label: string, description: string, value: number }} Bar */
+
+const STEPS_MAX = 4, LABELS_MAX = 5;
+
+/** Returns the values of the grid lines in ascending order. They are round numbers that include zero and enclose all values.
+ * @param {number[]} values Whole numbers. */
+export function gridValues(values) {
+    const low = Math.min(0, ...values), high = Math.max(0, ...values);
+    const rough = Math.max(1, (high - low) / STEPS_MAX), magnitude = 10 ** Math.floor(Math.log10(rough));
+    const step = ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10) * magnitude;
+    const first = Math.floor(low / step), last = Math.max(Math.ceil(high / step), first + 1);
+    return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step);
+}
+
+/** Returns the chart as one image for assistive technology.
+ * @param {Bar[]} bars @param {(value: number) => string} formatValue @param {string} summary The text alternative. */
+export function barChart(bars, formatValue, summary) {
+    const grid = gridValues(bars.map((bar) => bar.value)), low = grid[0], range = grid[grid.length - 1] - low;
+    const labelEvery = Math.ceil(bars.length / LABELS_MAX);
+    const columns = bars.map(({ label, description, value }, i) => {
+        const bar = h("i", { class: value < 0 ? "negative" : null });
+        bar.style.bottom = `${(Math.min(value, 0) - low) / range * 100}%`;
+        bar.style.height = `${Math.abs(value) / range * 100}%`;
+        const isLabelled = i % labelEvery === 0 && (labelEvery === 1 || i + labelEvery / 2 <= bars.length);
+        return h("div", { title: description }, bar, isLabelled && h("span", null, label));
+    });
+    const lines = grid.toReversed();
+    return h("div", { class: "bar-chart", role: "img", "aria-label": summary },
+        h("div", { class: "axis" }, lines.map((value) => h("span", null, formatValue(value)))),
+        h("div", { class: "grid" }, lines.map((value) => h("span", { class: value === 0 ? "zero" : null }))),
+        h("div", { class: "bars" }, columns));
+}

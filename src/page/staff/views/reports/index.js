@@ -1,0 +1,28 @@
+/* The Reports view. It has one tab for each report that the user may see. */
+import { h } from "../../../shared/dom.js";
+import { can } from "../../data/access.js";
+import { useStyles, useWords } from "../../parts/assets.js";
+import { staffUrl } from "../../parts/go.js";
+import { openChanges } from "./changes.js";
+import { openSales } from "./sales.js";
+import { openTill } from "./till.js";
+
+const t = useWords("reports");
+useStyles("reports");
+
+/** Each report's path segment, the command that it needs, and the function that loads its content.
+ * @type {[string, string, (query: URLSearchParams) => Promise<HTMLElement>][]} */
+const REPORTS = [["till", "takings", openTill], ["sales", "sales", openSales], ["changes", "audit", openChanges]];
+
+/** @param {import("../../staff.js").Context} context */
+export async function open({ params: [wanted], query }) {
+    const permitted = REPORTS.filter(([, command]) => can(command));
+    const [current, , load] = permitted.find(([name]) => name === wanted) ?? permitted[0];
+    const tabs = permitted.length > 1 && h("nav", { class: "tabs no-print", "aria-label": t("nav-reports") },
+        permitted.map(([name]) => h("a", { href: staffUrl("reports", name), "aria-current": name === current ? "page" : null },
+            t(`tab-${name}`))));
+    return { title: t(`title-${current}`), element: h("div", { class: "stack reports" },
+        h("header", { class: "page-head" }, h("div", null, h("h1", null, t(`title-${current}`)),
+            h("p", null, t(`about-${current}`))), tabs),
+        await load(query)) };
+}

@@ -1,0 +1,96 @@
+/* The parts that all reports share: calendar days, the filter form, paged tables and the names of users. */
+import { announce, fill, h } from "../../../shared/dom.js";
+import { formatTime } from "../../../shared/time.js";
+import { runCommand } from "../../data/ask.js";
+import { staffLocale, venueZone } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { errorBox, runAction } from "../../parts/problem.js";
+
+const t = useWords("reports");
+
+export const DAY_MS = 86400000;
+export const PAGE_ROWS = 50;
+
+/** Returns a moment as "2026-05-01 19:30" in the venue's time zone, a form that every spreadsheet reads. @param {number} ms */
+export const sheetTime = (ms) => formatTime(ms, "sv-SE", { dateStyle: "short", timeStyle: "short" }, venueZone());
+
+/** Returns the venue's current day, such as "2026-05-01". */
+export const today = () => sheetTime(Date.now()).slice(0, 10);
+
+/** Formats a day such as "2026-05-01", or a month such as "2026-05", for the user's locale.
+ * @param {string} text @param {Intl.DateTimeFormatOptions} options */
+export const formatDay = (text, options) => formatTime(Date.parse(text), staffLocale(), options, "UTC");
+
+/** Returns a user's name for display. A staff login is shown without its prefix "key:".
+ * @param {string|undefined} user @param {string} unnamed The text for an entry without a user. */
+export const userName = (user, unnamed) => user ? user.replace(/^key:/, "") : unnamed;
+
+/** Returns a labelled date field. @param {string} name @param {string} label @param {string} value */
+export const dayField = (name, label, value) => h("label", null, label,
+    h("input", { type: "date", name, value, required: true, min: "2000-01-01", max: "2199-12-31" }));
+
+/** Returns a labelled list of choices, each a value and its text.
+ * @param {string} name @param {string} label @param {[string, string][]} choices @param {string|null} chosen */
+export const choiceField = (name, label, choices, chosen) => h("label", null, label,
+    h("select", { name }, choices.map(([value, text]) => h("option", { value, selected: value === chosen }, text))));
+
+/** Returns a box for a report without entries. @param {string} text */
+export const emptyReport = (text) => h("p", { class: "card empty" }, text);
+
+/** Returns a report that consists of a form of filters and their result, which is reloaded when a filter changes. The filters are
+ * kept in the URL, so a report can be reloaded and bookmarked.
+ * @param {HTMLElement[]} fields
+ * @param {(filters: Record<string, string>) => Promise<HTMLElement>} load
+ * @param {(filters: Record<string, string>) => Promise<void>} exportCsv */
+export async function filteredReport(fields, load, exportCsv) {
+    const result = h("div", { class: "stack" }), errorSlot = h("div");
+    const csvButton = h("button", { type: "button", class: "primary" }, t("download-csv"));
+    const form = h("form", { class: "filters" }, fields, h("div", { class: "actions no-print" },
+        h("button", { type: "button", onclick: () => window.print() }, t("print")), csvButton));
+    const filters = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+    let latest = 0;
+    async function refresh() {
+        const started = ++latest;
+        result.setAttribute("aria-busy", "true");
+        const content = await load(filters()).catch((error) => errorBox(error));
+        if (started !== latest) return;
+        result.removeAttribute("aria-busy");
+        fill(result, content);
+    }
+    form.addEventListener("submit", (event) => event.preventDefault());
+    form.addEventListener("change", async () => {
+        if (!form.checkValidity()) return; // A date is incomplete while it is being typed.
+        history.replaceState(history.state, "", `?${new URLSearchParams(filters())}`);
+        await refresh();
+        announce(t("updated"));
+    });
+    csvButton.onclick = () => form.reportValidity() && runAction(csvButton, errorSlot, () => exportCsv(filters()));
+    await refresh();
+    return h("div", { class: "stack" }, form, errorSlot, result);
+}
+
+/** Reads one page of a list, and returns its rows and the cursor of the next page, if any.
+ * @param {string} command @param {Record<string, any>} values @param {string} [after]
+ * @returns {Promise<{ rows: any[], after?: string }>} */
+export async function readPage(command, values, after) {
+    const rows = await runCommand(command, { ...values, after, limit: PAGE_ROWS });
+    return rows.at(-1)?.more ? { rows: rows.slice(0, -1), after: /--after (\d+)$/.exec(rows.at(-1).next)?.[1] } : { rows };
+}
+
+/** Returns a button that appends the next page of a list to a table's body, or null if there is no next page.
+ * @param {HTMLElement} body @param {string|undefined} after
+ * @param {(after: string) => Promise<{ rows: any[], after?: string }>} read @param {(row: any) => HTMLElement} render */
+export function moreButton(body, after, read, render) {
+    if (after === undefined) return null;
+    let cursor = after;
+    const errorSlot = h("div"), button = h("button", null, t("show-more"));
+    button.onclick = () => runAction(button, errorSlot, async () => {
+        const page = await read(cursor), added = page.rows.map(render);
+        body.append(...added);
+        added[0]?.setAttribute("tabindex", "-1");
+        added[0]?.focus();
+        if (page.after === undefined) button.remove();
+        else cursor = page.after;
+    });
+    return h("div", { class: "stack more no-print" }, errorSlot, button);
+}

@@ -1,0 +1,137 @@
+/* The sales report: the tickets sold in a period, as a chart over time and as a table by production or another group. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { runCommand } from "../../data/ask.js";
+import { csv, decimal, download } from "../../data/csv.js";
+import { dateAndTime, formatNumber, venueZone } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { staffUrl } from "../../parts/go.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { barChart } from "./chart.js";
+import { DAY_MS, choiceField, dayField, emptyReport, filteredReport, formatDay, moreButton, readPage, sheetTime, today,
+    userName } from "./report.js";
+
+/** A row of the command `sales`. It also has the field by which it is grouped.
+ * @typedef {{ tickets: number, ticket_prices: number, charges: number, total: number, currency?: string, title?: string,
+ *   starts_at?: number } & Record<string, any>} Sales */
+
+const t = useWords("reports");
+
+const GROUPS = ["production", "event", "category", "type", "user"];
+/** The chart of a longer period has one bar for each month. */
+const DAILY_BARS_MAX = 62;
+
+/** Returns the arguments of `sales` that select the period and the production. @param {Record<string, string>} filters */
+const selection = ({ from, to, production }) => ({ from, to, production: production || undefined, zone: venueZone() });
+
+/** Returns the name of a row's group. @param {Sales} row @param {string} by */
+function groupName(row, by) {
+    if (by === "user") return userName(row.user, t("online"));
+    if (row[by] !== undefined) return row.title ?? row[by];
+    if (by === "type") return t(row.charges === 0 ? "no-type" : "no-type-and-charges");
+    return t(by === "production" ? "no-production" : row.tickets === 0 ? "charges" : "no-category");
+}
+
+/** Returns the days or months of a period, such as "2026-05-01" or "2026-05".
+ * @param {string} from @param {string} to @param {"day"|"month"} unit */
+function periodsBetween(from, to, unit) {
+    const periods = new Set();
+    for (let ms = Date.parse(from); ms <= Date.parse(to); ms += DAY_MS) {
+        periods.add(new Date(ms).toISOString().slice(0, unit === "day" ? 10 : 7));
+    }
+    return /** @type {string[]} */ ([...periods]);
+}
+
+/** Returns the totals and the chart for one currency.
+ * @param {Sales[]} rows One row for each day or month with sales. @param {string[]} periods @param {"day"|"month"} unit */
+function overview(rows, periods, unit) {
+    const { currency } = rows[0];
+    /** @param {number} amount */
+    const amountText = (amount) => money(amount, currency);
+    /** @param {string} name */
+    const sum = (name) => rows.reduce((total, row) => total + row[name], 0);
+    /** @param {string} period */
+    const longName = (period) => formatDay(period, unit === "day" ? { dateStyle: "medium" } : { month: "long", year: "numeric" });
+    const totals = new Map(rows.map((row) => [row[unit], row.total]));
+    const bars = periods.map((period) => ({ value: totals.get(period) ?? 0,
+        label: formatDay(period, unit === "day" ? { day: "numeric", month: "short" } : { month: "short", year: "2-digit" }),
+        description: `${longName(period)}: ${amountText(totals.get(period) ?? 0)}` }));
+    const best = rows.reduce((a, b) => b.total > a.total ? b : a);
+    const summary = t("chart-summary", { total: amountText(sum("total")), best: longName(best[unit]),
+        amount: amountText(best.total) });
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t(unit)], [t("tickets"), "number"], [t("total"), "number"]];
+    const figures = [[t("total"), amountText(sum("total"))], [t("tickets"), formatNumber(sum("tickets"))],
+        [t("ticket-prices"), amountText(sum("ticket_prices"))], [t("charges"), amountText(sum("charges"))]];
+    return h("div", { class: "stack" },
+        h("dl", { class: "figures" }, figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
+        h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
+            h("details", { class: "no-print" }, h("summary", null, t("chart-table")), dataTable(columns, h("tbody", null,
+                rows.map((row) => tableRow(columns, [longName(row[unit]),
+                    formatNumber(row.tickets), amountText(row.total)])))))));
+}
+
+/** Returns the table of groups, with a button for further pages.
+ * @param {{ rows: Sales[], after?: string }} page @param {Record<string, string>} filters */
+function groupTable(page, filters) {
+    const { by, from, to } = filters;
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t(`by-${by}`)], [t("tickets"), "number"], [t("ticket-prices"), "number wide"],
+        [t("charges"), "number wide"], [t("total"), "number"]];
+    /** @param {Sales} row */
+    function render(row) {
+        const name = h("bdi", null, groupName(row, by));
+        const dates = by === "production" && row.production
+            && `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, to, by: "event", production: row.production })}`;
+        return tableRow(columns, [[dates ? h("a", { href: dates }, name) : name,
+            row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at))], formatNumber(row.tickets),
+        ...[row.ticket_prices, row.charges, row.total].map((amount) => money(amount, row.currency))]);
+    }
+    const body = h("tbody", null, page.rows.map(render));
+    return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-sales"))),
+        moreButton(body, page.after, (after) => readGroups(filters, after), render));
+}
+
+/** @param {Record<string, string>} filters @param {string} [after] */
+const readGroups = (filters, after) => readPage("usher:sales", { ...selection(filters), by: filters.by, titles: true }, after);
+
+/** @param {Record<string, string>} filters */
+async function load(filters) {
+    const { from, to } = filters;
+    if (to < from) return h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
+    const unit = (Date.parse(to) - Date.parse(from)) / DAY_MS < DAILY_BARS_MAX ? "day" : "month";
+    /** @type {[Sales[], { rows: Sales[], after?: string }]} */
+    const [series, groups] = await Promise.all([runCommand("usher:sales", { ...selection(filters), by: unit }),
+        readGroups(filters)]);
+    if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
+    const periods = periodsBetween(from, to, unit);
+    return h("div", { class: "stack" }, [...new Set(series.map((row) => row.currency))]
+        .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit)),
+    groupTable(groups, filters));
+}
+
+/** @param {Record<string, string>} filters */
+async function exportCsv(filters) {
+    const { by, from, to } = filters;
+    /** @type {Sales[]} */
+    const rows = await runCommand("usher:sales", { ...selection(filters), by, titles: true });
+    const start = (/** @type {Sales} */ row) => by === "event"
+        ? [row.starts_at === undefined ? "" : sheetTime(row.starts_at)] : [];
+    const headings = [`by-${by}`, ...by === "event" ? ["start"] : [], "currency", "tickets", "ticket-prices", "charges", "total"];
+    download(`${t("file-sales")}-${from}-${to}.csv`, csv([headings.map((key) => t(key)),
+        ...rows.map((row) => [groupName(row, by), ...start(row), row.currency, row.tickets,
+            ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))])]));
+}
+
+/** @param {URLSearchParams} query */
+export async function openSales(query) {
+    const fields = [dayField("from", t("from"), query.get("from") ?? `${today().slice(0, 8)}01`),
+        dayField("to", t("to"), query.get("to") ?? today()),
+        choiceField("by", t("group-by"), GROUPS.map((name) => [name, t(`by-${name}`)]), query.get("by"))];
+    const production = query.get("production");
+    if (production) {
+        const { title } = await runCommand("usher:production", { production }).catch(() => ({ title: production }));
+        fields.push(choiceField("production", t("by-production"), [[production, title], ["", t("all-productions")]], production));
+    }
+    return filteredReport(fields, load, exportCsv);
+}

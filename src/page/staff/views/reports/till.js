@@ -1,0 +1,76 @@
+/* The till report: the money that each clerk received and refunded on one day, by payment method. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { runCommand } from "../../data/ask.js";
+import { csv, decimal, download } from "../../data/csv.js";
+import { formatNumber, venueZone } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { dayField, emptyReport, filteredReport, formatDay, today, userName } from "./report.js";
+
+/** @typedef {{ payments: number, received: number, refunded: number, net: number }} Sums */
+/** @typedef {Sums & { user?: string, method?: string, currency?: string }} Takings */
+
+const t = useWords("reports");
+
+/** The payment methods that have a translated name. Any other is the name of a payment provider. */
+const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
+
+/** @param {string} [method] */
+const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : method;
+
+/** @param {string} day @returns {Promise<Takings[]>} */
+const fetchTakings = (day) => runCommand("usher:takings", { from: day, to: day, zone: venueZone(), by: "currency,user,method" });
+
+/** Adds up rows of one currency. Complimentary tickets bring no money, so their value is left out. @param {Takings[]} rows */
+function sumOf(rows) {
+    /** @param {keyof Sums} name */
+    const sum = (name) => rows.reduce((total, row) => total + (row.method === "comp" ? 0 : row[name]), 0);
+    return { payments: sum("payments"), received: sum("received"), refunded: sum("refunded"), net: sum("net") };
+}
+
+/** Returns the figures and the table for the rows of one currency. @param {Takings[]} rows @param {string} day */
+function currencySection(rows, day) {
+    const { currency } = rows[0];
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("clerk")], [t("method")], [t("payments"), "number wide"], [t("received"), "number wide"],
+        [t("refunded"), "number wide"], [t("net"), "number"]];
+    /** @param {Sums} sums */
+    const amounts = (sums) => [formatNumber(sums.payments), ...[sums.received, sums.refunded, sums.net]
+        .map((amount) => money(amount, currency))];
+    const body = h("tbody");
+    for (const user of new Set(rows.map((row) => row.user))) {
+        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, userName(user, t("online")));
+        body.append(...own.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)])));
+        if (own.length > 1) body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(own))], "subtotal"));
+    }
+    body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
+    const methods = [...new Set(rows.map((row) => row.method))].filter((method) => method !== "comp");
+    /** @param {string} label @param {Takings[]} part */
+    const figure = (label, part) => h("div", null, h("dt", null, label), h("dd", null, money(sumOf(part).net, currency)));
+    return h("div", { class: "stack" },
+        h("dl", { class: "figures" }, figure(t("total"), rows),
+            methods.map((method) => figure(methodName(method), rows.filter((row) => row.method === method)))),
+        dataTable(columns, body,
+            h("caption", { class: "unseen" }, `${t("title-till")}, ${formatDay(day, { dateStyle: "full" })}`)),
+        rows.some((row) => row.method === "comp") && h("p", { class: "soft small" }, t("comp-note")));
+}
+
+/** @param {Record<string, string>} filters */
+async function load({ day }) {
+    const rows = await fetchTakings(day);
+    if (rows.length === 0) return emptyReport(t("no-takings", { day: formatDay(day, { dateStyle: "long" }) }));
+    return h("div", { class: "stack wide-gap" }, [...new Set(rows.map((row) => row.currency))]
+        .map((currency) => currencySection(rows.filter((row) => row.currency === currency), day)));
+}
+
+/** @param {Record<string, string>} filters */
+async function exportCsv({ day }) {
+    const rows = (await fetchTakings(day)).map((row) => [day, userName(row.user, t("online")), methodName(row.method),
+        row.currency, row.payments, ...[row.received, row.refunded, row.net].map((amount) => decimal(amount, row.currency))]);
+    const headings = ["day", "clerk", "method", "currency", "payments", "received", "refunded", "net"].map((key) => t(key));
+    download(`${t("file-till")}-${day}.csv`, csv([headings, ...rows]));
+}
+
+/** @param {URLSearchParams} query */
+export const openTill = (query) => filteredReport([dayField("day", t("day"), query.get("day") ?? today())], load, exportCsv);
