@@ -20,7 +20,7 @@ export default {
     "sales-open": "An der Kasse im Verkauf. Online gelten die Verkaufstermine.",
     "sales-counter": "Der Online-Verkauf ist geschlossen. Die Kasse kann weiter verkaufen.",
     "sales-closed": "Der gesamte Verkauf ist geschlossen.",
-    "sales-draft": "Dieser Termin ist ein Entwurf. Veröffentlichen Sie die Produktion, um ihn zu verkaufen.",
+    "sales-draft": "Dieser Termin ist ein Entwurf. Veröffentlichen Sie ihn, um Tickets zu verkaufen.",
     "sales-cancelled": "Dieser Termin wurde abgesagt.",
     "close-online": "Online-Verkauf schließen",
     "close-all": "Verkauf ganz schließen",

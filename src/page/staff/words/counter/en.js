@@ -19,7 +19,7 @@ export default {
     "sales-open": "On sale at the counter. Online sales follow the sale dates.",
     "sales-counter": "Online sales are closed. The counter can still sell.",
     "sales-closed": "All sales are closed.",
-    "sales-draft": "This date is a draft. Publish its production to sell it.",
+    "sales-draft": "This date is a draft. Publish it to sell tickets.",
     "sales-cancelled": "This date was cancelled.",
     "close-online": "Close online sales",
     "close-all": "Close all sales",

@@ -20,7 +20,7 @@ export default {
     "sales-open": "A la venta en taquilla. La venta en línea sigue las fechas de venta.",
     "sales-counter": "La venta en línea está cerrada. La taquilla puede seguir vendiendo.",
     "sales-closed": "Todas las ventas están cerradas.",
-    "sales-draft": "Esta fecha es un borrador. Publique su producción para venderla.",
+    "sales-draft": "Esta fecha es un borrador. Publíquela para venderla.",
     "sales-cancelled": "Esta fecha se ha cancelado.",
     "close-online": "Cerrar la venta en línea",
     "close-all": "Cerrar todas las ventas",

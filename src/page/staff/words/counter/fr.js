@@ -20,7 +20,7 @@ export default {
     "sales-open": "En vente au guichet. La vente en ligne suit les dates de vente.",
     "sales-counter": "La vente en ligne est fermée. Le guichet peut encore vendre.",
     "sales-closed": "Toutes les ventes sont fermées.",
-    "sales-draft": "Cette date est un brouillon. Publiez son spectacle pour la mettre en vente.",
+    "sales-draft": "Cette date est un brouillon. Publiez-la pour la mettre en vente.",
     "sales-cancelled": "Cette date a été annulée.",
     "close-online": "Fermer la vente en ligne",
     "close-all": "Fermer toutes les ventes",
