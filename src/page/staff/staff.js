@@ -58,7 +58,8 @@ function topBar(user, venue) {
     const links = permittedLinks().map(([href, key]) => h("a", { href: publicPath(href) }, t(key)));
     const nav = h("nav", { "aria-label": t("box-office") }, links);
     void addPluginLinks(nav);
-    const logOutButton = user.name && h("button", { class: "quiet", onclick: logOut }, t("log-out", { name: user.name }));
+    const logOutButton = user.name
+        && h("button", { class: "quiet", onclick: logOut }, t("log-out", { name: user.name.replace(/^key:/, "") }));
     const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, t("connection-lost"));
     onConnectionChange((unreachable) => { connectionWarning.hidden = !unreachable; });
     return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, t("skip")),

@@ -75,21 +75,6 @@ export function localizeTimes(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }
 
-/** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
- * all counter sales together. */
-export const COUNTER = "counter-";
-
-/** Returns the best available name for an order's customer: their name, their email address or their customer ID.
- * @param {{ customer: string, metadata?: any }} order */
-export function nameOf(order) {
-    const { name, email } = order.metadata ?? {};
-    const given = name || email;
-    return String(given || (order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer));
-}
-
-/** @param {{ metadata?: any }} order */
-export const emailOf = (order) => String(order.metadata?.email ?? "");
-
 /** Formats a place, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
 export function placeName(place) {
@@ -121,15 +106,8 @@ export const placesOf = (order, event) => event ? order.seats.filter((place) => 
 /** Returns the number of tickets in a list of places. @param {{ count?: number }[]} places */
 export const countOf = (places) => places.reduce((sum, place) => sum + (place.count ?? 1), 0);
 
-/** Formats a count with its noun, such as "1 seat" or "3 seats".
- * @param {number} n @param {string} one @param {string} [many] */
-export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
-
 /** Returns the translated name of an order's status. @param {string} status */
 export const statusName = (status) => t(`status-${status}`);
-
-export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "released",
-    cancelled: "cancelled", expired: "expired" });
 
 // Matches /t/CODE or /orders/ID in a QR code. Any separator is accepted, because a scanner that is set to another keyboard
 // layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".

@@ -3,10 +3,10 @@ import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { fetchAll } from "../../data/ask.js";
 import { csv, download } from "../../data/csv.js";
-import { dateAndTime, formatNumber } from "../../data/words.js";
+import { dateAndTime, formatNumber, startOf } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
-import { choiceField, emptyReport, filteredReport, moreButton, readPage, sheetTime, userName } from "./report.js";
+import { choiceField, emptyReport, filteredReport, moreButton, readPage, sheetTime } from "./report.js";
 
 /** @typedef {{ time: number, user: string, kind: string, action: string, subject: string,
  *   details?: Record<string, any> }} AuditEntry */
@@ -22,12 +22,18 @@ function wordFor(prefix, word) {
     return text === `${prefix}-${word}` ? word : text;
 }
 
+/** Returns who made a change. A key is marked as such, because it may have the same name as a user of the profile.
+ * @param {AuditEntry} entry */
+const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
+
 /** Formats the value of the detail `name`. @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
 function valueText(value, name, entry) {
     if (value === undefined || value === null) return "–";
     if (typeof value === "boolean") return t(value ? "yes" : "no");
     if (name === "staff_role") return wordFor("role", value);
     if (name === "status" && entry.kind === "production") return wordFor("value", value);
+    const start = ["start", "first", "last"].includes(name) && startOf({ attributes: { start: value } });
+    if (start) return dateAndTime(start);
     if (typeof value !== "number") return typeof value === "object" ? JSON.stringify(value) : value;
     if (name.endsWith("_at")) return dateAndTime(value);
     return name === "amount" ? money(value, entry.details?.currency) : formatNumber(value);
@@ -51,7 +57,7 @@ async function load({ kind }) {
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("when")], [t("who")], [t("what")], [t("details"), "details"]];
     /** @param {AuditEntry} entry */
-    const render = (entry) => tableRow(columns, [dateAndTime(entry.time), h("bdi", null, userName(entry.user, t("local-admin"))),
+    const render = (entry) => tableRow(columns, [dateAndTime(entry.time), h("bdi", null, authorOf(entry)),
         [h("strong", null, wordFor("kind", entry.kind), " ", h("bdi", null, entry.subject)), " ",
             h("span", { class: "badge" }, wordFor("action", entry.action))],
         h("ul", null, detailLines(entry).map((line) => h("li", null, h("bdi", null, line))))]);
@@ -65,7 +71,7 @@ async function exportCsv({ kind }) {
     /** @type {AuditEntry[]} */
     const entries = await fetchAll("usher:audit", { kind: kind || undefined, limit: 200 }, Infinity);
     download(`${t("file-changes")}.csv`, csv([["when", "who", "kind", "name", "action", "details"].map((key) => t(key)),
-        ...entries.map((entry) => [sheetTime(entry.time), userName(entry.user, t("local-admin")), wordFor("kind", entry.kind),
+        ...entries.map((entry) => [sheetTime(entry.time), authorOf(entry), wordFor("kind", entry.kind),
             entry.subject, wordFor("action", entry.action), detailLines(entry).join("; ")])]));
 }
 

@@ -21,9 +21,8 @@ export const today = () => sheetTime(Date.now()).slice(0, 10);
  * @param {string} text @param {Intl.DateTimeFormatOptions} options */
 export const formatDay = (text, options) => formatTime(Date.parse(text), staffLocale(), options, "UTC");
 
-/** Returns a user's name for display. A staff login is shown without its prefix "key:".
- * @param {string|undefined} user @param {string} unnamed The text for an entry without a user. */
-export const userName = (user, unnamed) => user ? user.replace(/^key:/, "") : unnamed;
+/** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:". @param {string} [user] */
+export const userName = (user) => user ? user.replace(/^key:/, "") : t("online");
 
 /** Returns a labelled date field. @param {string} name @param {string} label @param {string} value */
 export const dayField = (name, label, value) => h("label", null, label,

@@ -26,7 +26,7 @@ const selection = ({ from, to, production }) => ({ from, to, production: product
 
 /** Returns the name of a row's group. @param {Sales} row @param {string} by */
 function groupName(row, by) {
-    if (by === "user") return userName(row.user, t("online"));
+    if (by === "user") return userName(row.user);
     if (row[by] !== undefined) return row.title ?? row[by];
     if (by === "type") return t(row.charges === 0 ? "no-type" : "no-type-and-charges");
     return t(by === "production" ? "no-production" : row.tickets === 0 ? "charges" : "no-category");

@@ -40,8 +40,9 @@ function currencySection(rows, day) {
         .map((amount) => money(amount, currency))];
     const body = h("tbody");
     for (const user of new Set(rows.map((row) => row.user))) {
-        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, userName(user, t("online")));
-        body.append(...own.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)])));
+        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, userName(user));
+        body.append(...own.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)],
+            row.method === "comp" ? "not-counted" : null)));
         if (own.length > 1) body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(own))], "subtotal"));
     }
     body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
@@ -66,7 +67,7 @@ async function load({ day }) {
 
 /** @param {Record<string, string>} filters */
 async function exportCsv({ day }) {
-    const rows = (await fetchTakings(day)).map((row) => [day, userName(row.user, t("online")), methodName(row.method),
+    const rows = (await fetchTakings(day)).map((row) => [day, userName(row.user), methodName(row.method),
         row.currency, row.payments, ...[row.received, row.refunded, row.net].map((amount) => decimal(amount, row.currency))]);
     const headings = ["day", "clerk", "method", "currency", "payments", "received", "refunded", "net"].map((key) => t(key));
     download(`${t("file-till")}-${day}.csv`, csv([headings, ...rows]));

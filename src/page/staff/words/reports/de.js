@@ -124,4 +124,5 @@ export default {
     "field-revision": "Revision",
     "field-settings": "Einstellungen",
     "field-truncated": "Zu viele Einzelheiten zum Speichern",
+    "with-key": "{name} (Schlüssel)",
 };

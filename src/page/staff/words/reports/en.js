@@ -125,4 +125,5 @@ export default {
     "field-revision": "Revision",
     "field-settings": "Settings",
     "field-truncated": "Too many details to keep",
+    "with-key": "{name} (key)",
 };

@@ -124,4 +124,5 @@ export default {
     "field-revision": "Revisión",
     "field-settings": "Ajustes",
     "field-truncated": "Demasiados detalles para guardarlos",
+    "with-key": "{name} (clave)",
 };

@@ -124,4 +124,5 @@ export default {
     "field-revision": "Révision",
     "field-settings": "Réglages",
     "field-truncated": "Trop de détails pour les conserver",
+    "with-key": "{name} (clé)",
 };
