@@ -195,16 +195,16 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-void apply_change(struct store *s, struct undo u)
+void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);
-    ASSERT(g->len < g->cap);
+    struct undo *u = &g->records[g->len];
     if (s->snapshot != NULL) {
-        snapshot_barrier(s, &u);
+        snapshot_barrier(s, u);
     }
-    u.effects_at = s->effect_start;
-    undo_apply(s, &u, true, true);
-    g->records[g->len++] = u;
+    u->effects_at = s->effect_start;
+    undo_apply(s, u, true, true);
+    g->len++;
 }
 
 /* Reverts and discards the newest group's undo records until `len` are left. */

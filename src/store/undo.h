@@ -48,8 +48,8 @@ bool undo_reserve(struct store *s, size_t count);
 /* Applies (`forward`) or reverts an undo record. It never allocates, so it cannot fail. `first` is
  * true when the change is made for the first time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Makes a new change and appends its undo record to the open group. Call undo_reserve() first. */
-void apply_change(struct store *s, struct undo u);
+/* Applies the record that follows the open group's last one, and adds it to the group. */
+void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Lets a snapshot in progress save the object that u is about to change. */
 void snapshot_barrier(struct store *s, const struct undo *u);
@@ -60,6 +60,17 @@ struct undo_group *group_nth(const struct store *s, unsigned i);
 static inline struct undo_group *group_newest(const struct store *s)
 {
     return group_nth(s, s->groups_len - 1);
+}
+
+/* Makes a new change and appends its undo record to the open group. Call undo_reserve() first. This
+ * is inline so that the record is built in place, because copying a struct right after its members
+ * were written stalls the CPU. */
+static inline void apply_change(struct store *s, struct undo u)
+{
+    struct undo_group *g = group_newest(s);
+    ASSERT(g->len < g->cap);
+    g->records[g->len] = u;
+    apply_next_record(s);
 }
 
 #endif

@@ -96,30 +96,41 @@ static bool has_amounts(const struct store *s, uint32_t newest)
     return entry.amount != 0 || entry.sold != 0;
 }
 
-/* Validates a new ledger entry against its order's earlier entries, and computes the order's new
- * totals in entry->account. It does not store the entry. */
-int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
+/* Starts an entry's totals from those of its order's previous entry. Returns ERR_CONFLICT if the
+ * currency has changed although money was recorded. */
+static int carry_totals(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_entry before;
-    struct ledger_account *a = &entry->account;
-    read_previous(s, entry, &before);
-    if (entry->amount < 0 || entry->amount > PRICE_MAX ||
-        (entry->amount == 0) != (entry->kind == LEDGER_SALE)) {
-        return error_set(e, ERR_BADARG, "the amount is out of range");
-    }
+    ledger_read(s, entry->previous, &before);
     if (before.currency.len > 0 && !span_eq(before.currency, entry->currency) &&
         has_amounts(s, entry->previous)) {
         return error_set(e, ERR_CONFLICT, "order %.*s was sold in %.*s and cannot change to %.*s",
                          SPAN_ARG(entry->order), SPAN_ARG(before.currency),
                          SPAN_ARG(entry->currency));
     }
+    entry->account.paid = before.account.paid;
+    entry->account.refunded = before.account.refunded;
+    entry->account.owed = before.account.owed;
+    return 0;
+}
+
+/* Validates a new ledger entry against its order's earlier entries, and computes the order's new
+ * totals in entry->account. It does not store the entry. */
+int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
+{
+    struct ledger_account *a = &entry->account;
+    if (entry->amount < 0 || entry->amount > PRICE_MAX ||
+        (entry->amount == 0) != (entry->kind == LEDGER_SALE)) {
+        return error_set(e, ERR_BADARG, "the amount is out of range");
+    }
+    a->paid = a->refunded = a->owed = 0;
+    int rc = entry->previous != 0 ? carry_totals(s, entry, e) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     if (entry->kind == LEDGER_TRANSFER_IN && !completes_transfer(s, entry)) {
         return error_set(e, ERR_CONFLICT, "a transfer needs two orders in the same currency");
     }
-    a->paid = before.account.paid;
-    a->refunded = before.account.refunded;
-    a->owed = before.account.owed;
-    int rc = 0;
     if (entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_TRANSFER_IN) {
         a->paid += entry->amount;
     } else if (entry->kind != LEDGER_SALE) {
