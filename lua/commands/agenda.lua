@@ -1,8 +1,7 @@
 --- The command `agenda`, which lists events by their start time for the box office.
 local helpers = require "engine.order_helpers"
 
-local PAGE_DEFAULT, CANDIDATES_PER_STEP = 30, 200
-local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a page ends early.
+local PAGE_DEFAULT = 30
 
 local function title_of(event) return tostring(event.attributes.title or event.attributes.name or "") end
 
@@ -21,25 +20,21 @@ end
 
 --- Implements `agenda`, which returns the events with the given IDs, or else one page of those that match.
 local function agenda(tx, req)
-    local events, limit, after = json.list(), req.limit or PAGE_DEFAULT, req.after
+    local events, limit = json.list(), req.limit or PAGE_DEFAULT
     if limit < 1 or limit > helpers.LIST_MAX or #req.events > helpers.LIST_MAX then
         deny { code = "BADARG", message = ("a page has 1 to %d events"):format(helpers.LIST_MAX) }
     end
     for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
     if #req.events > 0 then return { events = events } end
-    repeat
-        local candidates = tx:events_by_start { from = req.from, after = after, backwards = req.backwards,
-            limit = CANDIDATES_PER_STEP }
-        for _, event in ipairs(candidates) do
-            if matches(req, event) then
-                if #events == limit then return { events = events, after = after.id } end
-                events[#events + 1] = event
-            end
-            after = event
+    local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
+        limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
+    for i, event in ipairs(candidates) do
+        if matches(req, event) then
+            if #events == limit then return { events = events, after = candidates[i - 1].id } end
+            events[#events + 1] = event
         end
-        if #candidates < CANDIDATES_PER_STEP then return { events = events } end
-    until tx:used() >= USED_MAX
-    return { events = events, after = after.id }
+    end
+    return { events = events, after = #candidates == helpers.LIST_MAX and candidates[#candidates].id or nil }
 end
 
 return command {
@@ -49,7 +44,8 @@ return command {
     summary = "List events by their start time, with their seat counts",
     example = "agenda --from 2026-05-01 --limit 10",
     description = [[Lists one page of events in the order of their start times. Events without one come last. If the
-        response has `after`, repeat the command with that option to get the next page.]],
+        response has `after`, repeat the command with that option to get the next page. One request examines at most
+        1,000 events, so a filtered page can be short or empty although more events match.]],
     args = { { "events", "string", many = true, optional = true, meta = "EVENT",
         help = "only these events, as far as they exist" } },
     options = {
