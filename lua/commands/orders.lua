@@ -1,4 +1,5 @@
 --- The commands that read orders, and `forget`, which anonymizes a customer.
+local audit = require "engine.audit"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
@@ -109,6 +110,7 @@ local function forget(tx, req)
     elseif not (waited or queued or kept) then
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue" }
     end
+    audit.record(tx, "customer", "forgotten", replacement)
     return { forgotten = true, customer = replacement }
 end
 
