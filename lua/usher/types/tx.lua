@@ -25,7 +25,7 @@
 ---@class Tx
 ---@field plugin? { name: string, settings: table } In a plugin, its name and its settings. A plugin's `tx` has its own
 --- key-value data, and only the changing methods that the plugin [declares](../guides/write-plugin.md#permissions).
----@field now integer The time of the log entry. This is a policy's only clock.
+---@field now integer The time of the log entry, or the node's time in a read. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
 ---@field feature_level integer The cluster's feature level. It is below 3 while a node runs a version before 0.3.0.

@@ -136,12 +136,20 @@ static void confirm_missing(struct service *s, struct window *w, struct pending 
     }
 }
 
+/* Returns the time that a read sees: this node's clock, unless the state is newer. An idle cluster
+ * appends no entries, so with the state's own time a scheduled sale would never appear to open. */
+static uint64_t read_time_ms(const struct service *s, const struct store *store)
+{
+    uint64_t wall = s->env->ops->wall_ms(s->env), newest = store_time_ms(store);
+    return wall > newest ? wall : newest;
+}
+
 /* Runs a read against the committed state. If it finds nothing, this node may be behind, so
  * confirm_missing() repeats it on the leader's state. */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);
-    policy_evaluate(s->policy, w->store, &p->call, &p->user, store_time_ms(w->store),
+    policy_evaluate(s->policy, w->store, &p->call, &p->user, read_time_ms(s, w->store),
                     store_index(w->store), &s->windows->response);
     if (s->windows->response.code == ERR_NOTFOUND && !p->confirmed && !p->call.any_age) {
         confirm_missing(s, w, p);
