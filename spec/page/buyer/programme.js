@@ -57,7 +57,7 @@ exports.browse = async (/** @type {any} */ { buyer, open, shown }) => {
     assert.equal(await cards.count(), 3);
     assert.match(await cards.filter({ hasText: "Hamlet" }).innerText(),
         /2 March\s–\s28 May 2030\s+from €21\.50\s+Seats available/);
-    assert.match(await cards.filter({ hasText: MARKUP }).innerText(), /On sale from 1 Dec, 10:00/);
+    assert.match(await cards.filter({ hasText: MARKUP }).innerText(), /On sale from 1 Dec( 2029)?, 10:00/);
     assert.equal(await cards.locator("img").first().evaluate((image) => image.decode().then(() => image.naturalWidth)), 600);
     assert.equal(await dates.count(), 24);
     assert.equal(await dates.filter({ hasText: "Late Jazz" }).count(), 1, "an event without a production is missing");
@@ -125,5 +125,5 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
     await inspect(page, "scheduled");
     await command("set-production", { id: "later", on_sale: new Date(Date.now() + 3000).toISOString() });
     await open(page, "/events/later-1");
-    await page.getByRole("button", { name: "Find seats" }).waitFor(); // The page opens the sale without a reload.
+    await page.getByRole("button", { name: "Find seats" }).waitFor(); // This needs neither a reload nor a write.
 };

@@ -1,5 +1,5 @@
 /* Whether an event is on sale, as the command `programme` reports it, and the texts that tell buyers about it. */
-import { request } from "../shared/api.js";
+import { request, serverTime } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
 import { translate } from "../shared/text.js";
@@ -14,6 +14,7 @@ import { formatMoment } from "./what.js";
  *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
 
 const FEW_SEATS = 20, FEW_SHARE = 0.1; // Below either of these, buyers see how many tickets are left.
+const HALF_YEAR_MS = 183 * 86400 * 1000; // A label shows the year of a date that is further away than this.
 
 /** Fetches a page of the programme. @param {Record<string, string|number|undefined>} filter
  * @returns {Promise<{ dates: Performance[], months: string[], after?: string }>} */
@@ -36,8 +37,8 @@ export function priceRangeLabel({ price_from: from = 0, price_to: to = from, cur
 export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0 }) {
     /** @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
     const label = (tone, key, values) => h("span", { class: `left ${tone}` }, translate(key, values));
-    const short = (/** @type {number} */ ms) =>
-        formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric", minute: "2-digit" });
+    const short = (/** @type {number} */ ms) => formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric",
+        minute: "2-digit", ...ms - serverTime() > HALF_YEAR_MS && { year: "numeric" } });
     if (sale.state === "on_sale") {
         const isScarce = free < FEW_SEATS || free < capacity * FEW_SHARE;
         return isScarce ? label("few", "few-left", { count: free }) : label("plenty", "left");

@@ -96,24 +96,26 @@ function drawNumbers(row, appearance) {
 }
 
 /** Returns the points at which a row shows its name: beside both ends, or at the left edge of the view if both are outside it.
- * @param {Row} row @param {Box} visible @returns {{ x: number, y: number, pinned?: boolean }[]} */
-function namePositions(row, visible) {
+ * @param {Row} row @param {Box} visible @param {number} fontSize In seat widths.
+ * @returns {{ x: number, y: number, pinned?: boolean }[]} */
+function namePositions(row, visible, fontSize) {
     const first = row.seats[0], last = row.seats.at(-1);
     if (!first || !last || first.table) return [];
-    const side = first.x <= last.x ? 1 : -1;
+    const halfWidth = row.name.length * fontSize * 0.36, side = Math.max(1, 0.6 + halfWidth) * (first.x <= last.x ? 1 : -1);
     const ends = /** @type {[Seat, number][]} */ ([[first, -side], [last, side]]).map(([seat, offset]) =>
         ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) }));
     const isVisible = (/** @type {{ x: number }} */ { x }) => x > visible.left + 0.2 && x < visible.right - 0.2;
     const shown = row.seats.filter(isVisible);
     if (ends.some(isVisible) || shown.length === 0) return ends;
-    return [{ x: visible.left + 0.35, y: shown.reduce((a, b) => b.x < a.x ? b : a).y, pinned: true }];
+    return [{ x: visible.left + 0.2 + halfWidth, y: shown.reduce((a, b) => b.x < a.x ? b : a).y, pinned: true }];
 }
 
 /** Draws the names of some rows. They keep a readable size when the seats are small.
  * @param {SVGGElement} layer @param {Row[]} rows @param {Box} visible @param {number} seatPx */
 function drawRowNames(layer, rows, visible, seatPx) {
-    layer.style.fontSize = `${rounded(Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95) * UNIT)}px`;
-    layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible).map(({ x, y, pinned }) =>
+    const fontSize = Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95);
+    layer.style.fontSize = `${rounded(fontSize * UNIT)}px`;
+    layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible, fontSize).map(({ x, y, pinned }) =>
         svg("text", { class: pinned ? "row-name pinned" : "row-name", x: rounded(x * UNIT), y: rounded(y * UNIT + 0.4) },
             row.name))));
 }

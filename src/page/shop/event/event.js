@@ -29,6 +29,8 @@ import { createWaiting } from "./waiting.js";
 /** @typedef {import("../what.js").Prices} Prices */
 /** @typedef {import("./basket.js").Place} Place */
 
+const NARROW = matchMedia("(max-width: 860px)"); // shop.css uses the same width.
+
 /** Returns the categories that a layout uses, most expensive first. @param {Layout} layout @param {Prices} [prices] */
 function categoriesByPrice(layout, prices) {
     const used = new Set([...layout.rows.flatMap((row) => row.seats.map((seat) => seat.category)),
@@ -73,6 +75,8 @@ class Availability {
 /** Builds the parts of the page and keeps them consistent with the basket and with the event's availability. */
 class EventPage {
     #expiredNote = h("div", { class: "note stack", hidden: true });
+    /** The notes about the sale and the buyer's other holds. */
+    notes = h("div", { class: "event-notes" });
     #waitingSlot = h("div");
     #codeSlot = h("div");
     /** Whether the code field asks for a presale code. It is undefined until the field exists. @type {boolean|undefined} */
@@ -105,11 +109,20 @@ class EventPage {
         this.areaFields = h("section", { class: "areas stack" },
             h("h2", null, translate("areas")), layout.areas.map((area) => this.#areaField(area)));
         this.element = h("div", { class: "event-view" },
-            h("section", { class: "house", "aria-label": translate("map") }, heading(event, performance), this.sale.element,
+            h("section", { class: "house", "aria-label": translate("map") }, heading(event, performance),
                 legend(event, this.categories, accessible), this.mapBox),
             h("div", { class: "side stack" }, this.#expiredNote, this.panel.element, this.areaFields, this.finder,
                 this.#waitingSlot, this.#codeSlot, forms));
+        this.notes.append(this.sale.element);
+        this.#placeNotes();
+        NARROW.addEventListener("change", () => this.#placeNotes());
         this.#showAreaCounts();
+    }
+
+    /** Puts the notes where they are seen first: above the map on a phone, and beside it on a wide screen. */
+    #placeNotes() {
+        if (NARROW.matches) this.element.querySelector(".event-top")?.after(this.notes);
+        else this.element.querySelector(".side")?.prepend(this.notes);
     }
 
     /** @param {Record<string, string>} taken @returns {ReturnType<typeof createSeatMap>} */
@@ -365,7 +378,7 @@ export async function showEvent(main, settings, id) {
     const production = performance?.production;
     const notes = await Promise.all([...holds?.beingPaid.map(pendingNote) ?? [], ...holds?.elsewhere.map((order) =>
         production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? []]);
-    page.sale.element.after(...notes.flatMap((note) => note ?? []));
+    page.notes.append(...notes.flatMap((note) => note ?? []));
     fill(main, page.element);
     page.basket.adopt(holds?.basket ?? null);
     refreshWhenVisible(page);

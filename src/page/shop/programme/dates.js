@@ -115,6 +115,7 @@ export class DateList {
     #choose(month) {
         return this.#reporting(async () => {
             await this.#showPage(month);
+            this.#months.querySelector("[aria-pressed=true]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
             announce(translate("dates-shown", { count: this.#groups.querySelectorAll("li").length }));
             const url = new URL(location.href);
             if (this.#month) url.searchParams.set("month", this.#month); else url.searchParams.delete("month");

@@ -10,7 +10,8 @@ import { DateList } from "./dates.js";
 
 /** The response of `production`.
  * @typedef {import("../sale.js").PriceRange & { production: string, title: string, text?: string, picture?: string,
- *   time_zone?: string, first_at?: number, last_at?: number, sale: import("../sale.js").Sale }} Production */
+ *   time_zone?: string, first_at?: number, next_at?: number, last_at?: number,
+ *   sale: import("../sale.js").Sale }} Production */
 
 const COLOR_COUNT = 6;
 
@@ -49,7 +50,10 @@ export async function createProductionCards() {
         if (!page || from !== after) return undefined;
         after = page.after;
         more.hidden = !after;
-        return page.productions.map((/** @type {Production} */ one) => list.appendChild(card(one)))[0];
+        /** @type {Production[]} */
+        const productions = page.productions;
+        productions.sort((a, b) => (a.next_at ?? Number.MAX_VALUE) - (b.next_at ?? Number.MAX_VALUE));
+        return productions.map((one) => list.appendChild(card(one)))[0];
     }
     more.onclick = async () => (await showPage())?.querySelector("a")?.focus();
     return await showPage() ? h("div", { class: "season" }, list, more) : null;
