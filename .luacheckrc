@@ -25,6 +25,7 @@ files["lua/commands/node"] = { read_globals = node }
 files["lua/node"] = { read_globals = { "json", "usher" } }
 files["lua/hooks"] = { read_globals = node }
 files["lua/scripts"] = { read_globals = node }
+files["lua/demo"] = { read_globals = node }
 
 files["spec"] = { std = "+busted" }
 files["tests/fuzz/policy/storm_spec.lua"] = { std = "+busted" }

@@ -92,7 +92,8 @@ file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.
      ${PROJECT_SOURCE_DIR}/lua/node/*.lua ${PROJECT_SOURCE_DIR}/lua/templates/*
      ${PROJECT_SOURCE_DIR}/lua/commands/*.lua ${PROJECT_SOURCE_DIR}/lua/plugins/*
      ${PROJECT_SOURCE_DIR}/lua/policy/*.lua ${PROJECT_SOURCE_DIR}/lua/hooks/*.lua
-     ${PROJECT_SOURCE_DIR}/lua/scripts/*.lua ${PROJECT_SOURCE_DIR}/lua/scripts/*.json)
+     ${PROJECT_SOURCE_DIR}/lua/scripts/*.lua ${PROJECT_SOURCE_DIR}/lua/scripts/*.json
+     ${PROJECT_SOURCE_DIR}/lua/demo/*)
 # The specs of plugins stay, for `usher plugin test` and `usher plugin new`.
 list(FILTER USHER_LUA EXCLUDE REGEX "/lua/policy/[^/]+/[^/]+_spec[.]lua$")
 set(USHER_EMBED ${PROJECT_BINARY_DIR}/embed_files.c)
@@ -317,7 +318,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/page/languages spec/page/programme spec/page/seat_choice
     spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
     spec/page/paying spec/page/plugin_page spec/page/plugin_parts
-    spec/page/price_form spec/page/productions spec/page/proxy
+    spec/page/counter spec/page/demo spec/page/price_form spec/page/productions spec/page/proxy
     spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)

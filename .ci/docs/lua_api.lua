@@ -58,7 +58,7 @@ house:refuses("book 1 bob A2", { code = "TAKEN" })
 
 local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices" }
 local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" },
-    { "queue", "On-sale queue" }, { "codes", "Codes" },
+    { "queue", "On-sale queue" }, { "codes", "Codes" }, { "price_lists", "Price lists" },
     { "tickets", "Used tickets" } }
 
 -- The classes of each section, in the order of the page. Every class in OBJECT_FILES must be listed.

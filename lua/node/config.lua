@@ -86,6 +86,17 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
+--- Changes a profile for `usher demo`: the test provider is allowed, and mails go to a mailbox instead of a relay.
+local function adapt_for_demo(profile)
+    profile.mail, profile.plugins = nil, profile.plugins or {}
+    profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
+    profile.plugins.mail = { secrets = { { name = "mailbox", value = "keep mails in the mailbox" } } }
+    local web = profile.web
+    if not web then return end
+    if web.listen:find "^localhost:" then web.url = web.url or "http://" .. web.listen end -- Mails link to it.
+    if web.shop == nil and next(profile.users or {}) == nil then web.shop = { name = "The Playhouse" } end
+end
+
 -- Returns `value` with defaults filled in. A map becomes a list sorted by name, whose entries have a `name`.
 local function with_defaults(value_type, value)
     if type(value) ~= "table" or not value_type.kind then return value end
@@ -156,7 +167,7 @@ end
 
 --- Validates all profiles and returns one of them in long form, with its defaults.
 ---@param profiles any The value that the configuration file returned.
----@param options { file: string, profile: string, port_shift: integer, quote: fun(text: string): string }
+---@param options { file: string, profile: string, port_shift: integer, demo: boolean, quote: function }
 --- `quote` encodes a JSON string.
 ---@return table profile
 ---@return string json The profile without its secrets, for `config show`.
@@ -165,11 +176,14 @@ end
 function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
+    -- The demo's changes are not compared, so that a node that is started by hand can join its cluster.
+    local shared, shared_without_scripts = shared_text(profile, quote), shared_text(profile, quote, "scripts")
+    if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)
     resolved.profile, resolved.file = options.profile, options.file
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
         json_members(keys, profile, quote))
-    return resolved, json, shared_text(profile, quote), shared_text(profile, quote, "scripts")
+    return resolved, json, shared, shared_without_scripts
 end
 
 return M

@@ -36,7 +36,7 @@ static const char built_in[] =
 
 struct config_source {
     const char *file, *profile;
-    unsigned port_shift;
+    struct config_changes changes;
     struct span text;
     struct buf quoted; /* Scratch space for l_quote(). */
     struct config *out;
@@ -148,8 +148,10 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_setfield(L, -2, "file");
     lua_pushstring(L, source->profile);
     lua_setfield(L, -2, "profile");
-    lua_pushinteger(L, source->port_shift);
+    lua_pushinteger(L, source->changes.port_shift);
     lua_setfield(L, -2, "port_shift");
+    lua_pushboolean(L, source->changes.demo);
+    lua_setfield(L, -2, "demo");
     lua_pushlightuserdata(L, &source->quoted);
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
@@ -307,10 +309,10 @@ static int read_config(const char *path, struct buf *text, struct error *e)
 
 int config_load(const char *file, const char *profile, struct config *out, struct error *e)
 {
-    return config_load_shifted(file, profile, 0, out, e);
+    return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);
 }
 
-int config_load_shifted(const char *file, const char *profile, unsigned port_shift,
+int config_load_changed(const char *file, const char *profile, struct config_changes changes,
                         struct config *out, struct error *e)
 {
     memset(out, 0, sizeof *out);
@@ -329,7 +331,7 @@ int config_load_shifted(const char *file, const char *profile, unsigned port_shi
     }
     struct config_source source = { .file = path,
                                     .profile = profile != NULL ? profile : "default",
-                                    .port_shift = port_shift,
+                                    .changes = changes,
                                     .text = buf_span(&text),
                                     .quoted = BUF_INIT,
                                     .out = out };

@@ -130,9 +130,15 @@ struct config {
  * then the installed file, then the built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or
  * ERR_BADARG. The message names the file and the key. After success, call config_free(). */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e);
-/* Like config_load(), but adds `port_shift` to the ports of all nodes and of the HTTP listener, so
- * that a second cluster can run on the same machine. */
-int config_load_shifted(const char *file, const char *profile, unsigned port_shift,
+/* What `usher demo` changes in a profile. */
+struct config_changes {
+    /* Is added to the ports of all nodes and of the HTTP listener, so that several clusters can run
+     * on one machine. */
+    unsigned port_shift;
+    bool demo; /* Allows test payments, and replaces the mail relay with a mailbox. */
+};
+/* Like config_load(), but applies `changes` to the profile. */
+int config_load_changed(const char *file, const char *profile, struct config_changes changes,
                         struct config *out, struct error *e);
 void config_free(struct config *c);
 /* Returns true if the node must accept only local connections: it lacks users or a secret. */

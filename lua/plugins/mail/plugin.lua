@@ -1,6 +1,7 @@
 -- Mails buyers their tickets, and tells them about offers, changes and refunds. See docs/guides/mail.md.
 local compose = require "compose"
 local content = require "content"
+local mailbox = require "mailbox"
 local requests = require "requests"
 local triggers = require "triggers"
 
@@ -15,6 +16,7 @@ local function send(ctx, job)
     if not facts.contact then return end
     local message = compose(facts, ctx)
     message.id = job.id
+    if mailbox.is_enabled(ctx) then return mailbox.keep(ctx, message) end
     local sent, problem, code = mail(message)
     if sent then return end
     -- The relay's reply may repeat the address, and `forget` does not reach the error of a job.
@@ -35,6 +37,7 @@ return plugin {
         texts = { "json", optional = true, help = 'your own texts, as {"en":{"booked_subject":"..."}}' },
         layout = { "string", optional = true, help = "an HTML template that surrounds {{content}}" },
     },
+    secrets = { "mailbox?" },
     -- `search` reads its matches with `lookup-orders`.
     needs = { mail = true, tx = { "guest_key", "set_contact" }, commands = { "usher:search", "usher:lookup-orders" } },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
@@ -50,6 +53,7 @@ return plugin {
     routes = {
         { "POST", "/resend", access = "guest", rate = 5, max_body = 1024, run = requests.resend_route },
         { "POST", "/wait", access = "guest", rate = 20, max_body = 1024, run = requests.wait_route },
+        { "GET", "/box", run = mailbox.route },
     },
     commands = {
         command {

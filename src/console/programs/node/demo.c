@@ -1,5 +1,5 @@
-/* Implements `usher demo`. It starts each node of a profile as a child process, imports a sample
- * cinema, and opens a console on the first node.
+/* Implements `usher demo`. It starts each node of a profile as a child process, sets up a sample
+ * cinema and a theatre, and opens a console on the first node.
  *
  * The nodes stop when the console closes or the demo is killed. They get SIGTERM, and SIGKILL after
  * a deadline. Their logs go to files in data/demo. Their data is kept, so the next demo has the
@@ -9,6 +9,7 @@
  * its address, so each set of ports has its own persistent cluster. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stddef.h>
@@ -24,6 +25,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "base/assert.h"
 #include "base/embed.h"
 #include "base/mem.h"
 #include "console/client/client.h"
@@ -119,7 +121,9 @@ static int choose_ports(struct demo *d, struct error *e)
         }
         struct config shifted;
         d->shift += DEMO_PORT_STEP;
-        if (config_load_shifted(d->config.file, d->profile, d->shift, &shifted, e) != 0) {
+        if (config_load_changed(d->config.file, d->profile,
+                                (struct config_changes){ .port_shift = d->shift }, &shifted,
+                                e) != 0) {
             return e->code;
         }
         config_free(&d->config);
@@ -153,6 +157,7 @@ _Noreturn static void exec_node(const struct demo *d, size_t id)
     const char *args[] = { "usher",        "node",     "--id",         number,
                            "--no-console", "--config", d->profile,     "--shift-ports",
                            shift,          "--file",   d->config.file, NULL };
+    (void)setenv(DEMO_NODE_VARIABLE, "1", 1);
     (void)execv(DEMO_PROGRAM, (char *const *)(uintptr_t)args);
     (void)fprintf(stderr, "usher demo: cannot start a node process: %s\n", strerror(errno));
     _exit(127);
@@ -320,29 +325,69 @@ static void format_show_date(char out[32])
     (void)snprintf(out + strlen(out), 16, "%.3s:%.2s", offset, offset + 3);
 }
 
-/* Runs the built-in script that imports the sample cinema. */
-static int import_cinema(struct client *client, struct error *e)
+/* Returns the contents of a file that is compiled into the binary. */
+static struct span built_in_file(const char *name)
 {
-    char show_date[32] = "";
-    const struct embed_file *script = embed_find("scripts/import-cinema");
-    const struct embed_file *data = embed_find("scripts/cinema.json");
-    if (script == NULL || data == NULL) {
-        return error_set(e, ERR_INTERNAL, "this binary does not include the sample cinema");
-    }
+    const struct embed_file *file = embed_find(name);
+    ASSERT(file != NULL);
+    return span_make(file->text, file->len);
+}
+
+/* Runs the built-in script `name` on the cluster, with `count` arguments. */
+static int run_script(struct client *client, const char *name, struct span *args, size_t count,
+                      struct error *e)
+{
     struct buf traceback = BUF_INIT;
     const struct client_hooks hooks = { .output = print_output, .wake_fd = -1 };
-    format_show_date(show_date);
-    struct span args[] = { span_make(data->text, data->len), span_of(show_date) };
-    const struct client_script import = { .name = span_of("import-cinema.lua"),
-                                          .text = span_make(script->text, script->len),
-                                          .args = args,
-                                          .args_count = 2 };
-    int status = client_run(client, &import, &hooks, e, &traceback);
+    const struct client_script script = {
+        .name = span_of(name), .text = built_in_file(name), .args = args, .args_count = count
+    };
+    int status = client_run(client, &script, &hooks, e, &traceback);
     buf_free(&traceback);
     if (status == 0) {
         return 0;
     }
     return e->code != 0 ? e->code : ERR_INTERNAL;
+}
+
+/* Imports the sample cinema, whose events have the IDs 1 to 4. */
+static int import_cinema(struct client *client, struct error *e)
+{
+    char show_date[32] = "";
+    format_show_date(show_date);
+    struct span args[] = { built_in_file("scripts/cinema.json"), span_of(show_date) };
+    return run_script(client, "scripts/import-cinema", args, 2, e);
+}
+
+/* Returns the name of this machine's time zone, which may point into `link`. The result is not
+ * validated, and is "UTC" if neither TZ nor /etc/localtime names a zone. */
+static const char *local_zone(char link[PATH_MAX])
+{
+    static const char folder[] = "zoneinfo/";
+    const char *variable = getenv("TZ");
+    if (variable != NULL && variable[0] != 0) {
+        return variable + (variable[0] == ':');
+    }
+    ssize_t len = readlink("/etc/localtime", link, PATH_MAX - 1);
+    link[len > 0 ? len : 0] = 0;
+    const char *found = strstr(link, folder);
+    return found != NULL ? found + sizeof folder - 1 : "UTC";
+}
+
+/* Sets up the sample theatre. A failure is only reported, because the user's own policy or data
+ * may be the cause, and they need the console to change those. */
+static void set_up_theatre(struct client *client)
+{
+    char link[PATH_MAX];
+    struct error e;
+    struct span args[] = { span_of(local_zone(link)), built_in_file("demo/tempest.png"),
+                           built_in_file("demo/magic-flute.png"),
+                           built_in_file("demo/midsummer.png") };
+    error_clear(&e);
+    if (run_script(client, "demo/theatre", args, sizeof args / sizeof args[0], &e) != 0) {
+        error_prefix(&e, "the sample theatre is incomplete");
+        render_error(&e, SPAN_EMPTY);
+    }
 }
 
 /* Tells the user where the demo's nodes, data and shop are, and what to try first. */
@@ -365,11 +410,14 @@ static void print_greeting(const struct demo *d)
             d->config.nodes[0]);
     }
     if (d->config.web.listen != NULL) {
-        (void)fprintf(stderr, "The shop is at http://%s, and the box office is at /staff.\n",
+        (void)fprintf(stderr,
+                      "The shop is at http://%s, and the box office is at /staff.\n"
+                      "Payments are pretended, the code WELCOME gives a discount, and mails appear "
+                      "at /x/mail/box.\n",
                       d->config.web.listen);
     }
     (void)fprintf(stderr,
-                  "Try: events   seats 1 --full   hold 1 ann C1 C2   confirm ORDER   nodes   "
+                  "Try: programme   seats 1 --full   hold 1 ann C1 C2   confirm ORDER   nodes   "
                   "help\n"
                   "The nodes stop when you leave this console. Their data is kept.\n");
 }
@@ -408,6 +456,9 @@ static int run_demo(struct demo *d)
     code = code != 0 ? code : start_nodes(d, &e);
     code = code != 0 ? code : wait_ready(d, &client, &e);
     code = code != 0 ? code : import_cinema(client, &e);
+    if (code == 0) {
+        set_up_theatre(client);
+    }
     if (client != NULL) {
         client_close(client);
     }

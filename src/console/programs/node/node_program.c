@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -146,7 +147,9 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
             usage_error("node", "--shift-ports takes a number from 0 to 65535, not ", o->shift);
         return false;
     }
-    if (config_load_shifted(o->file, o->profile, (unsigned)shift, config, &e) != 0) {
+    const struct config_changes changes = { .port_shift = (unsigned)shift,
+                                            .demo = getenv(DEMO_NODE_VARIABLE) != NULL };
+    if (config_load_changed(o->file, o->profile, changes, config, &e) != 0) {
         *status = program_fail(&e);
         return false;
     }

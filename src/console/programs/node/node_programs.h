@@ -6,6 +6,10 @@
 #include "base/error.h"
 #include "node/node.h"
 
+/* `usher demo` sets this environment variable for its nodes. See `demo` in struct config_changes.
+ */
+#define DEMO_NODE_VARIABLE "USHER_DEMO_NODE"
+
 /* ---- Passwords (password.c) ---- */
 
 /* Gets the password for `user` from $USHER_PASSWORD, from the first line of the file named by

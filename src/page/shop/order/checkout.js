@@ -31,9 +31,13 @@ export function paymentUrl(checkout, order) {
     return url.href;
 }
 
-/** Returns whether the buyer pays for an order through a plugin. The venue's own payment page takes precedence.
+/** Returns whether plugins offer payment methods for an order. They need a currency, and the venue's own payment page takes
+ * precedence. @param {import("../main.js").Settings} settings @param {Order} order */
+const offersProviders = (settings, order) => !settings.checkout && Boolean(order.currency) && paymentMethods().length > 0;
+
+/** Returns whether the buyer pays for an order through a plugin.
  * @param {import("../main.js").Settings} settings @param {Order} order */
-const usesProvider = (settings, order) => !settings.checkout && paymentMethods().length > 0 && amountDue([order]) > 0;
+const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue([order]) > 0;
 
 /** Returns the event's title and time, with a link back to the seat map. @param {BasketItem[]} items */
 function heading([{ event }, ...others]) {
@@ -68,7 +72,7 @@ class Checkout {
         this.booked = booked;
         this.contact = contactFields(translate("consent", { theatre: settings.name || translate("the-theatre") }),
             items[0].order.contact);
-        this.methods = !settings.checkout && paymentMethods().length > 0 ? createMethodChoice(true) : null;
+        this.methods = offersProviders(settings, items[0].order) ? createMethodChoice(true) : null;
         this.methods?.element.addEventListener("change", () => this.#showPrice());
         this.countdown = createCountdown({ extend: () => this.#extend(), ended: () => { reload(); } });
         this.form = h("form", { class: "card stack", novalidate: true, oninput: this.contact.save,

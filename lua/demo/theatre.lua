@@ -1,0 +1,144 @@
+--- Sets up the theatre of `usher demo`. The arguments are this machine's time zone and the three pictures in this
+--- folder. Running it again adds only what is missing, such as a half-sold performance on a later day.
+local crypto = require "usher.crypto"
+
+local CHART, PRICE_LIST, CODE = "playhouse", "playhouse", "WELCOME"
+local HOUR_MS, DAY_MS = 3600000, 86400000
+local zone = pcall(date, now(), arg[1]) and arg[1] or "UTC"
+
+local PRICES = {
+    name = "Playhouse", currency = "EUR",
+    prices = { premium = "48", stalls = "36", balcony = "22" },
+    types = {
+        { name = "Child", prices = { premium = "24", stalls = "18", balcony = "11" } },
+        { name = "Comp", staff_only = true, prices = { default = "0" } },
+    },
+    fees = { { text = "Booking fee", amount = "1.50", per = "ticket" } },
+    taxes = { { text = "VAT 7%", percent = 7, included = true } },
+    codes = { { code = CODE, percent = 20, uses = 100 } },
+}
+
+--- `first_day` and `last_day` are counted from today.
+local PRODUCTIONS = {
+    { id = "tempest", title = "The Tempest", duration = 150, picture = arg[2], first_day = 1, last_day = 6,
+        text = "A storm, a shipwreck and an island full of spirits. The code " .. CODE .. " takes 20% off." },
+    { id = "magic-flute", title = "The Magic Flute", duration = 180, picture = arg[3], first_day = 10, last_day = 15,
+        text = "A prince, a bird catcher and the Queen of the Night, in Mozart's opera for the whole family." },
+    { id = "midsummer", title = "A Midsummer Night's Dream", duration = 140, picture = arg[4], first_day = 40,
+        last_day = 45, on_sale_day = 7, text = "Four lovers get lost in a wood, and the fairies make matters worse." },
+}
+
+local BUYERS = { "Ann", "Bob", "Cleo", "Dan", "Eva", "Finn", "Gus", "Hana", "Ivo", "Jo", "Kim", "Lea", "Max" }
+local MAILED_ORDERS = 3
+
+--- Returns a command's response, or stops the script with the command's error.
+local function must(response, message, code, hint)
+    if not response then error({ message = message, code = code, hint = hint }, 0) end
+    return response
+end
+
+--- Returns the local date, such as "2027-03-05", a number of days from today.
+local function day(offset) return date(time(date(now(), zone).date) + offset * DAY_MS).date end
+
+--- Returns the rows of the chart: eleven in the stalls, of which C to F are premium, and four in the balcony.
+local function rows()
+    local list = {}
+    for i, name in ipairs { "A", "B", "C", "D", "E", "F", "G", "H", "J", "K", "L" } do
+        local seats = math.min(14 + 2 * i, 22)
+        list[i] = { row = name, section = "Stalls", seats = seats, aisles = { seats // 2 },
+            category = i >= 3 and i <= 6 and "premium" or "stalls",
+            accessible = i == 11 and { 1, 22 } or nil, companion = i == 11 and { 2, 21 } or nil }
+    end
+    for _, name in ipairs { "M", "N", "P", "Q" } do
+        list[#list + 1] = { row = name, section = "Balcony", seats = 22, aisles = { 11 }, category = "balcony" }
+    end
+    return list
+end
+
+--- Installs the test provider and the mail plugin, unless they are installed or the user is not an admin.
+local function install_plugins()
+    local installed, list = {}, usher.call("usher:plugins", {})
+    if not list then return end
+    for _, plugin in ipairs(list) do installed[plugin.name] = true end
+    -- The cinema has no currency, so if a policy gives it prices, its buyers can only pay at the door.
+    for _, plugin in ipairs { { "test-pay", "pay_at_door=true" }, { "mail", "venue=The Playhouse" } } do
+        if not installed[plugin[1]] then
+            must(usher.call("usher:install-plugin", { plugin[1], set = { plugin[2] }, yes = true, author = "demo" }))
+        end
+    end
+end
+
+--- Adds a production with its dates and publishes it, unless it exists.
+local function add_production(show)
+    if usher.production { show.id } then return end
+    must(usher.add_production { show.id, title = show.title, text = show.text, duration = show.duration, chart = CHART,
+        picture = "data:image/png;base64," .. crypto.base64(show.picture), price_list = PRICE_LIST, zone = zone,
+        on_sale = show.on_sale_day and day(show.on_sale_day) .. " 10:00" })
+    must(usher.add_dates { show.id, from = day(show.first_day), to = day(show.last_day), times = { "19:30" } })
+    must(usher.set_production { show.id, status = "published" })
+end
+
+--- Returns the ID of tonight's performance, which it adds if necessary. It starts at 19:30, or later if less than an
+--- hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
+local function tonight(production)
+    local hour = 19
+    while hour <= 23 and time(("%s %d:30"):format(day(0), hour), zone) < now() + HOUR_MS do hour = hour + 1 end
+    for offset = 0, 1 do
+        for _, one in ipairs(must(usher.programme { production = production, day = day(offset) }).dates) do
+            if one.starts_at > now() then return one.event end
+        end
+        if offset == 1 or hour <= 23 then
+            local start = ("%s %d:30"):format(day(offset), offset == 0 and hour or 19)
+            return must(usher.add_dates { production, start }).dates[1].event
+        end
+    end
+end
+
+--- Returns groups of adjacent seats that fill half of the chart. They are the same on every run.
+local function parties()
+    local list, state = {}, 7
+    local function roll(sides)
+        state = (state * 1103515245 + 12345) % 2147483648
+        return state // 65536 % sides
+    end
+    for _, row in ipairs(rows()) do
+        local half = row.seats // 2
+        for side = 0, 1 do
+            local size = (half + side) // 2 + (row.category == "premium" and 2 or row.category == "balcony" and -2 or 0)
+            local gap, pair = roll(half - size - (row.accessible and 2 or 0) + 1), size > 4 and 2 + roll(2) or 0
+            local first = side == 0 and half - gap - size + 1 or half + 1 + gap
+            for _, count in ipairs { pair, size - pair } do
+                list[#list + 1] = count > 0 and ("%s%d..%s%d"):format(row.row, first, row.row, first + count - 1) or nil
+                first = first + count
+            end
+        end
+    end
+    return list
+end
+
+--- Sells half of an event's seats, unless that has been done. Seats that are taken or rejected are skipped.
+local function sell_half(event)
+    if must(usher.orders { event = event, customer = "demo-1" })[1] then return end
+    for i, seats in ipairs(parties()) do
+        local name = BUYERS[(i - 1) % #BUYERS + 1]
+        usher.sell { event, "demo-" .. i, seats, name = name, method = i % 4 == 0 and "cash" or "card",
+            email = i <= MAILED_ORDERS and name:lower() .. "@example.com" or nil,
+            code = i % 9 == 0 and { CODE } or nil }
+    end
+end
+
+local function set_up()
+    for _ = 1, 200 do -- The leader of a new cluster raises the feature level once all members have connected.
+        if must(usher.status {}).feature_level >= 3 then break end
+        sleep "50ms"
+    end
+    install_plugins()
+    if not usher.chart { CHART } then must(usher.add_chart { CHART, json.encode(rows()) }) end
+    if not usher.price_list { PRICE_LIST } then must(usher.set_price_list { PRICE_LIST, json.encode(PRICES) }) end
+    for _, show in ipairs(PRODUCTIONS) do add_production(show) end
+    sell_half(tonight(PRODUCTIONS[1].id))
+end
+
+local done, problem = pcall(set_up)
+if not done and type(problem) == "table" then return nil, problem.message, problem.code, problem.hint end
+if not done then error(problem, 0) end

@@ -1,0 +1,72 @@
+--- The mailbox of `usher demo`, which keeps mails instead of sending them and shows them at /x/mail/box. It exists only
+--- on nodes that have the secret `mailbox`, which only the demo sets. `forget` does not erase its mails.
+local crypto = require "usher.crypto"
+local html = require "usher.html"
+
+local M = {}
+
+local PREFIX, MAILS_MAX = "mailbox:", 50
+local HTML_BYTES_MAX, TEXT_BYTES_MAX = 40000, 16000 -- Together, they must fit in one stored value.
+local TIME_MAX = 9999999999999
+
+local PAGE = [[<!doctype html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Demo mailbox</title>
+<style>
+  body { margin: 0; background: #f7f5f1; color: #1c1a22; font: 1rem/1.5 system-ui, sans-serif; overflow-wrap: anywhere }
+  main { max-width: 44rem; margin: 2rem auto; padding: 0 1rem }
+  details { margin: .5rem 0; padding: .75rem 1rem; background: #fff; border: 1px solid #dfdad1; border-radius: 12px }
+  summary { cursor: pointer }
+  small { color: #5d5966 }
+  pre { white-space: pre-wrap; font: inherit }
+</style>
+<main><h1>Demo mailbox</h1>
+<p>The demo sends no mail. These are the latest mails that buyers would have received. <a href="box">Reload</a></p>
+{{mails}}</main></html>]]
+
+local MAIL = [[<details name="mail"{{open}}><summary><strong>{{subject}}</strong> <small>to {{to}}</small></summary>
+{{body}}</details>]]
+
+--- Returns whether this node keeps mails instead of sending them.
+---@param ctx PluginContext
+---@return boolean
+function M.is_enabled(ctx) return ctx.secrets.mailbox ~= nil end
+
+--- Returns the body of a mail's HTML with its images embedded, or its text if that would be too long to store.
+local function body_of(message)
+    local images = {}
+    for _, file in ipairs(message.attachments) do
+        if file.id then images[file.id] = ('"data:%s;base64,%s"'):format(file.type, crypto.base64(file.body)) end
+    end
+    local page = tostring(message.html)
+    local body = (page:match "<body[^>]*>(.*)</body>" or page):gsub('"cid:([%w-]+)"', images)
+    if #body <= HTML_BYTES_MAX then return body end
+    local text = message.text:sub(1, TEXT_BYTES_MAX):match "^.*\n"
+    return html.template "<pre>{{text}}</pre>" { text = text }
+end
+
+--- Stores a mail, and deletes the oldest ones beyond the limit.
+---@param ctx PluginContext
+---@param message MailMessage
+function M.keep(ctx, message)
+    ctx:set(("%s%013d:%s"):format(PREFIX, TIME_MAX - now(), message.id),
+        { to = message.to.address, subject = message.subject, body = body_of(message) })
+    local keys = ctx:keys(PREFIX)
+    for i = MAILS_MAX + 1, #keys do ctx:set(keys[i], nil) end
+end
+
+--- Responds with the page that shows the stored mails, newest first.
+---@param ctx PluginContext
+---@return RouteResponse
+function M.route(ctx)
+    if not M.is_enabled(ctx) then return { status = 404, body = "Only the demo has a mailbox." } end
+    local mails, template = {}, html.template(MAIL)
+    for i, key in ipairs(ctx:keys(PREFIX)) do
+        local kept = ctx:get(key)
+        mails[#mails + 1] = kept and template { subject = kept.subject, to = kept.to, body = html.raw(kept.body),
+            open = html.raw(i == 1 and " open" or "") }
+    end
+    return { html = html.template(PAGE) { mails = html.raw(table.concat(mails)) } }
+end
+
+return M

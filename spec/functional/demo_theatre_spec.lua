@@ -1,0 +1,41 @@
+--- Tests the theatre that `usher demo` sets up beside the cinema.
+local cluster = require "spec.support.cluster"
+local json = require "cjson"
+local process = require "spec.support.process"
+local uv = require "luv"
+
+local program = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
+
+--- A script that prints what the demo contains, as JSON.
+local REPORT = [[
+local tonight = usher.programme { production = "tempest" }.dates[1]
+print(json.encode { tonight = tonight, dates = #usher.events(), now = now(), orders = #usher.orders {},
+    cinema = usher.hold { "1", "ann", "C1", dry_run = true },
+    discounted = usher.best { tonight.event, "ann", 1, category = "balcony", code = { "welcome" }, dry_run = true } })
+]]
+
+describe("the demo's theatre", function()
+    it("is half sold tonight in the local time zone, leaves the cinema as it is, and is added only once", function()
+        local dir = cluster.directory()
+        finally(function() os.execute("rm -rf '" .. dir .. "'") end)
+        cluster.write(dir .. "/config.lua", ('return { default = { "localhost:%d" } }'):format(cluster.free_port()))
+        cluster.write(dir .. "/report.lua", REPORT)
+        local function report()
+            local status, out, err = process.run({ program, "demo" },
+                { cwd = dir, input = "run report.lua\n", env = { TZ = "Pacific/Auckland" }, seconds = 90 })
+            assert.equal(0, status, out .. err)
+            assert.not_matches("incomplete", err)
+            return json.decode(out:match "%b{}")
+        end
+        local first = report()
+        local tonight = first.tonight
+        assert.same({ "on_sale", "Pacific/Auckland" }, { tonight.sale.state, tonight.time_zone })
+        assert.is_true(tonight.starts_at > first.now and tonight.starts_at < first.now + 24 * 3600000)
+        assert.near(0.5, tonight.free / tonight.capacity, 0.03)
+        assert.same({ 2350, 4950 }, { tonight.price_from, tonight.price_to })
+        assert.equal(1760 + 150, first.discounted.price)
+        assert.equal(0, first.cinema.price)
+        local second = report()
+        assert.same({ first.dates, first.orders }, { second.dates, second.orders })
+    end)
+end)

@@ -1,0 +1,67 @@
+/* The scene for the theatre and the cinema of `usher demo`. */
+"use strict";
+const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
+const { CONFIRMED, press, enterDetails, payWith } = require("./paying.js");
+
+/** @typedef {import("playwright-core").Page} Page */
+
+/** Saves a picture for the README, if pictures are wanted. @param {Page} page @param {string} name */
+async function picture(page, name) {
+    const folder = process.env.USHER_SCREENSHOTS;
+    if (folder) await page.screenshot({ path: `${folder}/${name}.png`, animations: "disabled" });
+}
+
+/** Chooses the first available seats of a row. @param {Page} page @param {string} row @param {number} count */
+async function chooseSeats(page, row, count) {
+    for (let chosen = 1; chosen <= count; chosen++) {
+        await page.getByRole("gridcell", { name: new RegExp(`^Row ${row}, .* available$`) }).first().click();
+        await page.getByText(new RegExp(`Row ${row}, seat \\d+$`)).nth(chosen - 1).waitFor();
+    }
+}
+
+exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, "/");
+    await page.waitForFunction(() => [...document.images].filter((one) => one.naturalWidth > 0).length >= 3);
+    await picture(page, "programme");
+    await page.locator("a.event", { hasText: "The Tempest" }).first().click();
+    await shown(page);
+    const tonight = new URL(page.url()).pathname;
+    await chooseSeats(page, "H", 2);
+    await page.getByText("€75.00").first().waitFor();
+    await page.mouse.move(0, 0);
+    await picture(page, "page");
+    await page.getByText("Have a code?").press("Enter");
+    await page.getByRole("textbox", { name: "Code" }).fill("welcome");
+    await page.keyboard.press("Enter");
+    await page.getByText("€60.60").first().waitFor();
+    await press(page, "Continue");
+    await enterDetails(page);
+    await payWith(page, "€60.60", "Pay 60.60 EUR");
+    await page.getByText(CONFIRMED).waitFor();
+
+    const newest = page.locator("details[open]", { hasText: "60.60 EUR" });
+    for (const deadline = Date.now() + 30000; await newest.count() === 0;) {
+        assert.ok(Date.now() < deadline, "the mail is not in the mailbox");
+        await page.goto("/x/mail/box");
+    }
+    const codes = await newest.locator("img").evaluateAll((images) => images.map((one) => one.naturalWidth > 0));
+    assert.deepEqual(codes, [true, true]);
+    await inspect(page, "mailbox");
+
+    await open(page, `/staff${tonight}`);
+    await page.getByRole("gridcell").first().waitFor();
+    await picture(page, "counter");
+
+    // The cinema has no currency, so its buyers cannot use the test provider.
+    await command("deploy-policy", { source: "return policy { price = function() return 12 end }" });
+    const cinema = await buyer();
+    await open(cinema, "/events/4");
+    await chooseSeats(cinema, "C", 1);
+    await press(cinema, "Continue");
+    await enterDetails(cinema);
+    await cinema.getByRole("button", { name: /pay at the door/i }).click();
+    await cinema.getByText(CONFIRMED).waitFor();
+};
