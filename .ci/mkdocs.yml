@@ -43,6 +43,7 @@ nav:
           - guides/policy-hooks.md
           - guides/custom-commands.md
           - guides/test-policy.md
+          - guides/editor.md
           - guides/deploy-policy.md
       - Plugins:
           - guides/plugins.md

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "command/command.h"
 #include "console/client/client.h"
 #include "console/client/client_tls.h"
 #include "console/console.h"
@@ -95,6 +96,19 @@ static int run_script(const struct console_options *co, int argc, char **argv)
         return usage_error("run", "run has no option ", argv[0]);
     }
     return run_main(co, dry_run, argc, argv);
+}
+
+/* Runs a command that needs no cluster, such as `plugin new`. `argv` starts with its name. */
+static int run_local(int argc, char **argv)
+{
+    return folder_is_command(argv[0], argv[1]) ? folder_main(argv[0], argc - 1, argv + 1)
+                                               : plugin_main(NULL, argc - 1, argv + 1);
+}
+
+/* Like run_local(), but a command of the cluster with the same name takes precedence. */
+static int run_own_or_local(const struct console_options *co, int argc, char **argv)
+{
+    return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv) : run_local(argc, argv);
 }
 
 static int run_plan(const struct console_options *co, int argc, char **argv)
@@ -221,6 +235,17 @@ static int manual_program(void)
 
 static bool is_address(const char *text) { return strchr(text, ':') != NULL; }
 
+/* Calls client_program() with `word` in front of the remaining arguments. */
+static int command_program(struct program_options *o, client_main run, const char *word)
+{
+    char **words = mem_must_alloc(((size_t)o->argc + 2) * sizeof *words);
+    words[0] = (char *)(uintptr_t)word;
+    memcpy(words + 1, o->argv, ((size_t)o->argc + 1) * sizeof *words);
+    int status = client_program(o, run, o->argc + 1, words);
+    mem_free(words);
+    return status;
+}
+
 /* Parses the options of the subcommand `word` and runs it. Any other word is sent to the cluster as
  * a command. */
 static int run_program(struct program_options *o, const char *word, int argc, char **argv)
@@ -268,6 +293,19 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "check") == 0) {
         return check_main(o->format, o->argc, o->argv);
     }
+    /* `usher:NAME` always means the built-in command, and a cluster cannot replace `policy`. */
+    size_t qualifier = strlen(COMMAND_QUALIFIER);
+    const char *name = strncmp(word, COMMAND_QUALIFIER, qualifier) == 0 ? word + qualifier : word;
+    if (folder_is_command(name, o->argv[0])) {
+        return name != word || strcmp(name, "policy") == 0
+                   ? folder_main(name, o->argc, o->argv)
+                   : command_program(o, run_own_or_local, word);
+    }
+    if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
+        bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
+        return name == word && names_cluster ? command_program(o, run_own_or_local, word)
+                                             : plugin_main(NULL, o->argc, o->argv);
+    }
     if (strcmp(word, "policy") == 0 && policy_is_local(o->argc, o->argv)) {
         return policy_main(NULL, o->argc, o->argv);
     }
@@ -275,8 +313,7 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
         return client_program(o, policy_main, o->argc, o->argv);
     }
     if (strcmp(word, "plugin") == 0) {
-        return plugin_is_local(o->argc, o->argv) ? plugin_main(NULL, o->argc, o->argv)
-                                                 : client_program(o, plugin_main, o->argc, o->argv);
+        return client_program(o, plugin_main, o->argc, o->argv);
     }
     if (strcmp(word, "plan") == 0) {
         return plan_is_local(o->argc, o->argv) ? plan_main(NULL, o->format, o->argc, o->argv)
@@ -293,12 +330,7 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "run") == 0) {
         return client_program(o, run_script, o->argc, o->argv);
     }
-    char **words = mem_must_alloc(((size_t)o->argc + 2) * sizeof *words);
-    words[0] = (char *)(uintptr_t)word;
-    memcpy(words + 1, o->argv, ((size_t)o->argc + 1) * sizeof *words);
-    int status = client_program(o, oneshot_main, o->argc + 1, words);
-    mem_free(words);
-    return status;
+    return command_program(o, oneshot_main, word);
 }
 
 static bool is_help(const char *word)

@@ -4,9 +4,7 @@ local lua_types = require "node.api.lua_types"
 
 local M = {}
 
---- The folder that holds the types. It is hidden, so that it does not become part of a policy or a plugin.
-M.FOLDER = ".usher"
-
+--- The contents of .luarc.json.
 M.SETTINGS = [[
 {
     "runtime.version": "Lua 5.4",
@@ -64,7 +62,7 @@ local function referenced_declarations(files, blocks)
     return "---@meta\n\n" .. table.concat(found, "\n\n") .. "\n"
 end
 
---- Returns the contents of M.FOLDER.
+--- Returns the contents of the folder .usher.
 ---@param kind "policy"|"plugin"|"script"
 ---@param sources table<string, string> The built-in files, by their path below lua/ without the extension.
 ---@param commands table[] The definitions, as the command `commands` lists them.

@@ -255,7 +255,8 @@ describe("the examples of subcommands", function()
         end
 
         run("version", "config check", "config show", "config password", "tls ca", "plan check", "policy check",
-            "policy test", "plugin new", "plugin test", "plugin check", "demo")
+            "policy test", "plugin new", "plugin test", "plugin check", "policy new", "policy types", "script new",
+            "script test", "demo")
         local node = start(line_of "node", dir, address)
         finally(function() node:kill() end)
         process.wait_for("the node serves", 30, function()

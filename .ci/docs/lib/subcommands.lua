@@ -83,6 +83,20 @@ return {
         example = "usher plan import studio studio.txt",
     },
     {
+        name = "policy new", since = "0.3.0", usage = "policy new FOLDER",
+        description = "Creates a folder with a small working policy, its specs and the [types for editors]"
+            .. "(../guides/editor.md). It needs no cluster.",
+        options = { { "FOLDER", "The folder to create." } },
+        example = "usher policy new autumn",
+    },
+    {
+        name = "policy types", since = "0.3.0", usage = "policy types FOLDER",
+        description = "Replaces the types in `FOLDER/.usher` with those of this version, and adds `.luarc.json` if it "
+            .. "is missing. `plugin types` and `script types` do the same for plugins and scripts.",
+        options = { { "FOLDER", "An existing folder." } },
+        example = "usher policy types autumn",
+    },
+    {
         name = "policy test", since = "0.1.0", usage = "policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]",
         description = "Runs a policy's `*_spec.lua` files with busted. It needs no cluster. The other verbs are "
             .. "described under [`policy`](#policy).",
@@ -103,7 +117,8 @@ return {
     },
     {
         name = "plugin new", since = "0.3.0", usage = "plugin new FOLDER [--from NAME]",
-        description = "Creates a folder with a small working plugin and its specs. It needs no cluster.",
+        description = "Creates a folder with a small working plugin, its specs and the types for editors. It needs no "
+            .. "cluster.",
         options = { { "FOLDER", "The folder to create. Its name becomes the plugin's name." },
             { "--from NAME", "Copy this shipped plugin instead. The copy keeps the name NAME." } },
         example = "usher plugin new thanks",
@@ -121,6 +136,19 @@ return {
             .. "and line. It needs no cluster. The other verbs are described under [`plugin`](#plugin).",
         options = { { "PLUGIN", "A folder with `plugin.lua`, or the name of a plugin that is shipped with Usher." } },
         example = "usher plugin check blocklist",
+    },
+    {
+        name = "script new", since = "0.3.0", usage = "script new FOLDER",
+        description = "Creates a folder with a small script for `usher run`, its specs and the types for editors. It "
+            .. "needs no cluster.",
+        options = { { "FOLDER", "The folder to create." } },
+        example = "usher script new cleanup",
+    },
+    {
+        name = "script test", since = "0.3.0", usage = "script test FOLDER [BUSTED-OPTION...]",
+        description = "Runs the `*_spec.lua` files in a folder of scripts. It needs no cluster.",
+        options = { { "FOLDER", "The folder." } },
+        example = "usher script test cleanup",
     },
     {
         name = "config check", since = "0.1.0", usage = "config check [PROFILE] [--file FILE]",

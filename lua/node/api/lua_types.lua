@@ -94,7 +94,7 @@ end
 ---@param commands table[] The definitions, as the command `commands` lists them.
 ---@return string
 function M.text(commands)
-    local lines = { "---@meta\n--- The built-in commands and their responses.\n", COMMON_OPTIONS }
+    local lines = { "---@meta\n\n--- The built-in commands.\n---@class usher.Functions\nusher = {}\n", COMMON_OPTIONS }
     for _, declaration in ipairs(types) do add_response(lines, declaration) end
     for _, command in ipairs(commands) do add_command(lines, command) end
     return table.concat(lines, "\n")

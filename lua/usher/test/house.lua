@@ -743,6 +743,7 @@ function House:deploy(policy)
     return version
 end
 
+for name, method in pairs(require "usher.test.client_scripts") do House[name] = method end
 for name, method in pairs(require "usher.test.jobs") do House[name] = method end
 for name, method in pairs(require "usher.test.plugins") do House[name] = method end
 for name, method in pairs(require "usher.test.scripts") do House[name] = method end

@@ -211,7 +211,7 @@ function Side:new_owner(user)
         self.files[file] = (self.files[file] or "") .. text
         return true
     end
-    owner.vm = script_vm.new(host)
+    owner.host, owner.vm = host, script_vm.new(host)
     local runtime = owner.vm.runtime
     local send = runtime.mail
     runtime.usher = with_fakes(self, runtime.usher)
@@ -261,12 +261,18 @@ function Side:load_script(text, name)
     if not self.scripts then
         self.scripts = self:new_owner(SCRIPT_USER)
         local vm = self.scripts.vm
-        for global in SCRIPT_GLOBALS:gmatch "%S+" do vm.globals[global] = vm.runtime[global] end
+        M.add_script_globals(vm)
         function vm.globals.command(definition) return definition end
     end
     local vm = self.scripts.vm
     local commands = vm.chunks.compile(text, name, setmetatable({}, { __index = vm.globals }))()
     if type(commands) == "table" then add_commands(self.scripts, commands) end
+end
+
+--- Gives a VM the globals of scripts.
+---@param vm TestVm
+function M.add_script_globals(vm)
+    for global in SCRIPT_GLOBALS:gmatch "%S+" do vm.globals[global] = vm.runtime[global] end
 end
 
 --- Returns the node scripts, followed by the enabled plugins in the order of their names.

@@ -43,6 +43,7 @@ end
 ---@class TestVm
 ---@field globals table
 ---@field chunks table
+---@field require function Loads a built-in module in this VM.
 ---@field runtime table The script runtime.
 
 --- Creates a VM whose runtime is built on `host`, which script_runtime.lua describes.
@@ -61,7 +62,7 @@ function M.new(host)
         if loaded[module] == nil then loaded[module] = compile(module)() end
         return loaded[module]
     end
-    return { globals = globals, chunks = chunks, runtime = compile "node.script_runtime"(host) }
+    return { globals = globals, chunks = chunks, require = env.require, runtime = compile "node.script_runtime"(host) }
 end
 
 return M

@@ -57,8 +57,7 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
     return code;
 }
 
-/* Writes the definitions of the built-in commands as a JSON array. */
-static int list_commands(struct buf *json, struct error *e)
+int offline_commands(struct buf *json, struct error *e)
 {
     struct offline o;
     int code = offline_open(&o, e);
@@ -158,7 +157,7 @@ static int print_from(const char *function, const char *text, struct span answer
 {
     struct buf commands = BUF_INIT;
     error_clear(e);
-    int code = list_commands(&commands, e);
+    int code = offline_commands(&commands, e);
     char *usage = usage_text();
     lua_State *L = luaL_newstate();
     if (code == 0 && (usage == NULL || L == NULL)) {

@@ -117,10 +117,14 @@ static const struct usage {
     { "config",
       "usher config check|show [PROFILE] [--file config.lua]\n"
       "usher config password         prompt for a password and print its hash for config.lua\n" },
-    { "policy", "usher policy test|check|deploy|rehearse PATH, list, rollback, debug   (usher "
-                "policy --help)\n" },
-    { "plugin", "usher plugin new|check|test|install FOLDER, list, show, set, rollback...   (usher "
-                "plugin --help)\n" },
+    { "policy",
+      "usher policy new|types|test|check|deploy|rehearse PATH, list, rollback, debug   (usher "
+      "policy --help)\n" },
+    { "plugin",
+      "usher plugin new|types|check|test|install FOLDER, list, show, set, rollback...   (usher "
+      "plugin --help)\n" },
+    { "script", "usher script new|types|test FOLDER   create a script, write its types for "
+                "editors, or run its specs\n" },
     { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
               "a seating plan\n" },
     { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   create a new "

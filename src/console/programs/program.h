@@ -60,6 +60,8 @@ int tls_program(const struct program_options *o);
 
 /* ---- Help without a node (offline_help.c) ---- */
 
+/* Appends the definitions of the built-in commands as a JSON array. */
+int offline_commands(struct buf *json, struct error *e);
 /* Prints `usher help TOPIC`, or the overview if `topic` is NULL. Returns ERR_NOTFOUND with a hint
  * for an unknown topic. */
 int offline_help(const char *topic, struct error *e);

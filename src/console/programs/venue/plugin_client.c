@@ -1,4 +1,4 @@
-/* Implements `usher plugin new|check|test|install`, which use a folder on this machine.
+/* Implements `usher plugin check|test|install`, which use a folder on this machine.
  * The other verbs are passed to the cluster's `plugin` command (lua/commands/node/plugin.lua).
  *
  * An installation has these steps:
@@ -26,11 +26,13 @@
 #include "policy/policy.h"
 
 #define INSTALL_COMMAND COMMAND_QUALIFIER "install-plugin"
+#define PROBE_MS        1000 /* How long a local command waits to learn whether a cluster replaces it. */
 
 void plugin_usage(FILE *out)
 {
     (void)fputs(
         "usage: usher plugin new FOLDER [--from NAME]   start from a template or a shipped plugin\n"
+        "       usher plugin types FOLDER               write the current types for editors\n"
         "       usher plugin check PLUGIN               load it locally and show what it asks for\n"
         "       usher plugin test PLUGIN [BUSTED-OPTION...]   run its *_spec.lua files\n"
         "       usher plugin install PLUGIN [--set SETTING=VALUE]... [--yes] [--expect N]\n"
@@ -237,24 +239,6 @@ static int test_program(int argc, char **argv)
     return rc == 0 ? status : report_error(&e);
 }
 
-/* Runs `usher plugin new FOLDER [--from NAME]`. `argv` starts with FOLDER. */
-static int new_program(int argc, char **argv)
-{
-    struct error e;
-    error_clear(&e);
-    bool copies = argc == 3 && strcmp(argv[1], "--from") == 0;
-    if ((argc != 1 && !copies) || argv[0][0] == '-') {
-        plugin_usage(stderr);
-        return EXIT_USAGE;
-    }
-    if (plugin_create(argv[0], copies ? argv[2] : NULL, &e) != 0) {
-        return report_error(&e);
-    }
-    (void)printf("Created %s. Run its specs with `usher plugin test %s%s`.\n", argv[0],
-                 is_shipped(argv[0]) ? "./" : "", argv[0]);
-    return EXIT_DONE;
-}
-
 /* ---- Installing ---- */
 
 /* Runs the specs in a plugin's folder, and returns ERR_DENIED if they fail. */
@@ -367,20 +351,21 @@ static int install_program(struct client *c, const char *format, int argc, char 
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Returns whether the cluster's policy or a script defines its own command `plugin`. Only built-in
- * commands have the member `since`. */
-static bool cluster_has_own_command(struct client *c)
+/* Returns whether the cluster has its own command named `wanted`. Only built-in commands have the
+ * member `since`. */
+static bool has_own_command(struct client *c, const char *wanted)
 {
     struct buf json = BUF_INIT;
-    struct span command, name;
+    struct span command, since;
+    char name[ID_BYTES_MAX];
     struct json_scan list;
     struct error ignored;
     bool own = false, known = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
     json_scan_init(&list, buf_span(&json));
     known = known && json_next(&list) == JSON_LIST;
     while (known && json_next_element(&list, &command)) {
-        if (json_find(command, "name", &name) && span_is(name, "\"plugin\"")) {
-            own = !json_find(command, "since", &name);
+        if (json_find_string(command, "name", name, sizeof name) && strcmp(name, wanted) == 0) {
+            own = !json_find(command, "since", &since);
         }
     }
     json_scan_free(&list);
@@ -388,11 +373,23 @@ static bool cluster_has_own_command(struct client *c)
     return own;
 }
 
+bool cluster_defines(const struct console_options *o, const char *name)
+{
+    const struct client_options co = {
+        .addresses = o->addresses, .user = o->user, .password = o->password, .timeout_ms = PROBE_MS
+    };
+    struct client *c = NULL;
+    struct error ignored;
+    if (client_open(&co, &c, &ignored) != 0) {
+        return false;
+    }
+    bool own = has_own_command(c, name);
+    client_close(c);
+    return own;
+}
+
 bool plugin_is_local(int argc, char **argv)
 {
-    if (argc > 0 && strcmp(argv[0], "new") == 0) {
-        return true;
-    }
     return argc >= 2 &&
            (strcmp(argv[0], "test") == 0 || (argc == 2 && strcmp(argv[0], "check") == 0)) &&
            (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
@@ -400,9 +397,6 @@ bool plugin_is_local(int argc, char **argv)
 
 int plugin_main(const struct console_options *o, int argc, char **argv)
 {
-    if (o == NULL && strcmp(argv[0], "new") == 0) {
-        return new_program(argc - 1, argv + 1);
-    }
     if (o == NULL) {
         return strcmp(argv[0], "test") == 0 ? test_program(argc - 1, argv + 1)
                                             : check_program(argv[1], false);
@@ -417,7 +411,7 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
         if (client_open(&co, &c, &e) != 0) {
             return report_error(&e);
         }
-        bool builtin = !cluster_has_own_command(c);
+        bool builtin = !has_own_command(c, "plugin");
         int status = builtin ? install_program(c, o->format, argc - 1, argv + 1) : EXIT_DONE;
         client_close(c);
         if (builtin) {

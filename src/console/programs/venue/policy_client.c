@@ -48,7 +48,9 @@ static int report_error(const struct error *e)
 void policy_usage(FILE *out)
 {
     (void)fputs(
-        "usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
+        "usage: usher policy new FOLDER                    start from a template\n"
+        "       usher policy types FOLDER                  write the current types for editors\n"
+        "       usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
         "                                                  run its *_spec.lua files locally\n"
         "       usher policy check PATH                    compile it locally\n"
         "       usher policy list | show [VERSION] [--only FILE]\n"
@@ -678,6 +680,9 @@ static bool is_policy_line(size_t n, char **words)
 {
     static const char *const verbs[] = { "deploy",   "test",    "check", "diff",
                                          "rehearse", "profile", NULL };
+    if (n >= 3 && folder_is_command(words[0], words[1])) {
+        return true;
+    }
     if (n >= 3 && strcmp(words[0], "plugin") == 0) {
         bool installs = strcmp(words[1], "install") == 0 && strchr("{-\"'", words[2][0]) == NULL;
         return installs || plugin_is_local((int)n - 1, words + 1);
@@ -719,7 +724,7 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s", len > 0 ? "," : "",
                                 *a);
     }
-    bool local = policy_is_local(1, words + 2);
+    bool local = policy_is_local(1, words + 2) && !folder_is_command(words[1], words[2]);
     if (!local) {
         words[n++] = at;
         words[n++] = addresses;

@@ -48,9 +48,22 @@ int spawn_self(char **argv, bool to_stderr);
 /* Returns the number of *_spec.lua files in the folder `path`, or in the folder of that file. */
 size_t count_specs(const char *path);
 
-/* Creates `folder` with a copy of the plugin `shipped`, or with the template if that is NULL.
- * Returns ERR_BADARG, ERR_NOTFOUND or ERR_IO, and then leaves nothing behind. */
-int plugin_create(const char *folder, const char *shipped, struct error *e);
+/* Returns true for `policy`, `plugin` or `script` with the verb `new` or `types`, and for `script
+ * test`. `verb` may be NULL. */
+bool folder_is_command(const char *kind, const char *verb);
+/* Runs such a command and returns the exit status. `argv` starts with the verb, and ends with NULL.
+ */
+int folder_main(const char *kind, int argc, char **argv);
+/* Removes a folder with everything in it. It does not follow symbolic links. */
+void folder_remove(const char *path);
+
+/* Returns true if the cluster's policy, a plugin or a script defines the command `name`. Returns
+ * false if no node responds quickly. */
+bool cluster_defines(const struct console_options *o, const char *name);
+
+/* Copies a shipped plugin, given as NAME or usher:NAME, into an existing folder. Returns
+ * ERR_BADARG, ERR_NOTFOUND or ERR_IO. */
+int plugin_copy_shipped(const char *word, const char *folder, struct error *e);
 /* Runs the specs in a plugin's folder in a child process, with the options in `argv`. Returns the
  * exit status, which is EXIT_DONE if there are no specs. */
 int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr);
