@@ -267,6 +267,7 @@ end
 --- Returns an order's row of an event's guest list.
 local function guest_row(tx, order, event)
     local status, metadata = admission_status(tx, order, event), order.metadata and json.decode(order.metadata)
+    ---@type table<string, any>
     local row = { order = status.order, status = order.status, customer = order.customer, seats = json.list {},
         places = status.places, admitted = status.admitted, price = order.price, balance = order.balance,
         currency = order.currency }

@@ -103,6 +103,7 @@ function M.find(tx, wanted, request)
     local events, index, count = by_event(wanted)
     local vacated = request.leaves or {}
     if not events or not enough_free_seats(events, count, vacated) or tx:used() >= USED_MAX then return nil end
+    ---@cast index -nil
     local best = tx:settings(events[1]).best or {}
     -- `orphans` is the policy's setting for whether a block may leave a single free seat beside it.
     local done, seats = tx:attempt(tx.best, tx, { event = events, customer = request.customer, count = count,

@@ -108,6 +108,9 @@ function Ask:status(seat)
     return planned_statuses(self)[seat.seat] or seat.status
 end
 
+---@class (partial) Ask
+---@field answers_by_place table<string, table[]>
+
 --- Returns the buyer's answers for each ticket of a seat or standing area. Unanswered questions have their defaults.
 ---@param place Place One of the request's places.
 ---@return table[] answers One table for a seat, and one for each ticket of a standing place.
@@ -479,7 +482,7 @@ end
 -- Returns whether `seats` are a valid alternative: free, different from the request, allowed by all rules, and priced.
 local function allowed(tx, ask, seats)
     for _, seat in ipairs(seats) do
-        if type(seat) ~= "userdata" or seat.status ~= "free" then return false end
+        if type(seat) ~= "userdata" or seat --[[@as Seat]].status ~= "free" then return false end
     end
     if #seats == 0 or same_seats(seats, ask.gains) then return false end
     local one = ask_with_seats(ask, seats)

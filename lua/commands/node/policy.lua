@@ -126,6 +126,10 @@ end
 
 -- Returns the files, the number and the record of a version, which defaults to the newest. On failure, returns nil,
 -- message, code and hint.
+---@return table<string, string>? files
+---@return any version The version's number, or the error message.
+---@return any record The version's record, or the error code.
+---@return string? hint
 local function stored(version)
     if not version then
         local list, message, code, hint = usher.policies {}
@@ -140,11 +144,13 @@ end
 -- Returns a version's files for a comparison or a rehearsal. For version 0 it omits the built-in commands.
 local function policy_of(version)
     local files, found, code, hint = stored(version)
-    if found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
+    if files and found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
     return files, found, code, hint
 end
 
 --- Returns a policy's files by name, from a JSON bundle or from the plain text of policy.lua.
+---@return table<string, string>? files
+---@return any ...
 local function files_of(source)
     if not source:find("^%s*{") then return { ["policy.lua"] = source } end
     local files, message = json.decode(source)

@@ -41,7 +41,7 @@ local function parse_bound(option, text, zone)
         day = day + day_at(now(), zone)
     elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
         local valid, ms = pcall(time, text .. " 00:00")
-        day = valid and ms // DAY_MS or nil
+        day = valid and ms // DAY_MS or day
     end
     if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
     local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]"

@@ -37,7 +37,7 @@ local function only_mail(house, duration)
     return sent[1]
 end
 
-local function assert_has(text, part) assert.truthy(text:find(part, 1, true), part .. " is not in\n" .. text) end
+local function assert_has(text, part) assert(text:find(part, 1, true), part .. " is not in\n" .. text) end
 
 describe("the mail plugin", function()
     it("confirms a booking with one QR code per ticket, a calendar file and a link", function()

@@ -88,6 +88,7 @@ function M.offer(tx, req)
     local places, count = terms.select(tx, order, "resale", req.tickets)
     if count > TICKETS_PER_REQUEST_MAX then words.reject(order, "LIMIT", "too_many") end
     local number, ends_at = tx:get "number" or 0, nil
+    ---@cast places Place[]
     for _, place in ipairs(places) do
         local event, label = place.event, (place.seat or place.area).label
         if not is_event_sold_out(tx, event) then words.reject(order, "DENIED", "not_sold_out") end

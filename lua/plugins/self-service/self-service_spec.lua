@@ -152,7 +152,7 @@ describe("reselling", function()
         house:grants "wait 1 bob 2"
         ann:grants(("offer-tickets %s all"):format(order))
         assert.is_nil((house:run("scan " .. code)))
-        local hold = house:order "bob"
+        local hold = assert(house:order "bob")
         assert.same({ "held", 5200 }, { hold.status, hold.price })
         house:grants(("confirm %s --unpaid"):format(hold.order))
         house:grants(("pay %s 1000 --method cash"):format(hold.order))

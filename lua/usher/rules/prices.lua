@@ -4,6 +4,7 @@ local policy = require "engine.policy"
 local price_warnings = require "engine.price_warnings"
 local deny = policy.deny
 
+---@class (partial) Rules
 local M = {}
 
 -- Returns the sorted ticket types of all categories.

@@ -3,14 +3,14 @@
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
 --- The options of `tx:enqueue`.
----@class JobOptions
+---@class JobOptions: Closed
 ---@field at? integer Do not run the job before this time, in milliseconds since 1970.
 ---@field delay? integer|string Do not run the job before this much time has passed: milliseconds, or text like `"15m"`.
 ---@field key? string Add nothing if a waiting, running or failing job with the same name has this key.
 ---@field attempts? integer The number of failures after which the job is dead. The default is 150, about one day.
 
 --- The conditions of `tx:orders` and `tx:each_order`. An order must meet all that are given.
----@class OrderFilter
+---@class OrderFilter: Closed
 ---@field customer? string Only this customer's orders.
 ---@field event? Event Only orders for this event.
 ---@field status? string Only orders with this status. `"live"` means held or booked.
@@ -19,7 +19,7 @@
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
 --- The argument of `tx:take`.
----@class TakeOptions
+---@class TakeOptions: Closed
 ---@field customer? string The customer's ID. It is required unless `late` is given.
 ---@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` is given.
 ---@field event? Event The event in which labels such as `"A1"` are looked up.
@@ -39,7 +39,7 @@
 ---@field booked_at? integer For an import, the original time of the booking and its payment.
 
 --- The options of `tx:confirm`.
----@class ConfirmOptions
+---@class ConfirmOptions: Closed
 ---@field metadata? string JSON text that replaces the order's metadata.
 ---@field rules? boolean False bypasses the rules.
 ---@field method? string How the balance was paid, as in `tx:take`.
@@ -47,7 +47,7 @@
 ---@field unpaid? boolean Whether the balance stays open.
 
 --- The options of `tx:refund`.
----@class RefundOptions
+---@class RefundOptions: Closed
 ---@field amount? integer The amount. The default is the amount that is owed.
 ---@field method? string How the money was returned. The default is the method of the payment.
 ---@field reference? string The provider's ID of the refund. A repeated reference records nothing.
@@ -55,7 +55,7 @@
 ---@field owed? boolean Whether the refund is only owed and has not been made yet.
 
 --- The argument of `tx:best`.
----@class BestOptions
+---@class BestOptions: Closed
 ---@field event Event|Event[] The event. With a list, the same seats must be free at every event, and the result
 --- contains the seats of all of them.
 ---@field count integer The number of seats.
@@ -84,7 +84,7 @@
 ---@field denial? Denial The rejection of the first block, if one rule rejected all of them.
 
 --- The argument of `tx:judge`.
----@class JudgeOptions
+---@class JudgeOptions: Closed
 ---@field verb "take"|"confirm"|"reseat"|"extend"|"wait" The kind of request.
 ---@field customer? string The customer's ID.
 ---@field seats? SeatLike[] All places that the order would have afterward.
@@ -99,7 +99,7 @@
 ---@field trace? boolean Whether this is the client's actual request. A dry run then reports each rule's result for it.
 
 --- The options of `tx:near` for a seat.
----@class NearOptions
+---@class NearOptions: Closed
 ---@field most? integer The maximum number of blocks to return, up to 16.
 ---@field singles? "never"|"ends" `"never"` excludes blocks that leave a single free seat. `"ends"` allows a single
 --- seat only next to an aisle or at the end of a row.
