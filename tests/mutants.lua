@@ -954,4 +954,25 @@ return {
         to = "discard = false",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe loses nothing while the provider is down",
     },
+    {
+        name = "draft-visible", breaks = "only operators can look up a draft",
+        file = "src/policy/objects/object.c",
+        from = "!event_is_draft(ev);",
+        to = "ev != NULL;",
+        spec = "spec/policy/productions_spec.lua", case = "a draft does not exist for guests",
+    },
+    {
+        name = "draft-changes-published", breaks = "the changes of a draft reach no public subscriber",
+        file = "src/service/watching/seat_watch.c",
+        from = "withhold_change(s, ev->id, index);\n        return;",
+        to = "withhold_change(s, ev->id, index);",
+        spec = "spec/functional/productions_spec.lua", case = "sends the changes of a draft only",
+    },
+    {
+        name = "guest-buys-past-event", breaks = "guests cannot buy an event that is over",
+        file = "lua/engine/guests.lua",
+        from = "    check_events(tx, req, command, order)\n    --",
+        to = "    --",
+        spec = "spec/policy/productions_spec.lua", case = "rejects guests at any event that is over",
+    },
 }
