@@ -3,6 +3,7 @@ import { fill, h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
+import { pluginCatalog } from "./plugin_catalog.js";
 
 /** @typedef {{ name: string, type: string, required: boolean, help?: string, choices?: string[], min?: number, max?: number,
  *   default?: any, value?: any }} Setting */
@@ -95,7 +96,5 @@ export async function open() {
     const dirtyChecks = [];
     return { title: t("nav-plugins"), unsaved: () => dirtyChecks.some((isDirty) => isDirty()),
         element: h("div", { class: "stack" }, h("h1", null, t("nav-plugins")),
-            plugins.length === 0 && h("p", { class: "card empty" }, t("no-plugins"), " ",
-                h("code", null, "usher plugin install")),
-            plugins.map((plugin) => pluginCard(plugin, dirtyChecks))) };
+            plugins.map((plugin) => pluginCard(plugin, dirtyChecks)), pluginCatalog(installed)) };
 }

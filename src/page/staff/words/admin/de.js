@@ -20,7 +20,6 @@ export default {
     "checks-passed": "Alle Prüfungen bestanden.",
     "problems-found": { one: "{count} Problem gefunden.", other: "{count} Probleme gefunden." },
 
-    "no-plugins": "Es sind keine Plugins installiert. Dieser Befehl installiert eines:",
     "default-is": "Standard ({value})",
     "not-set": "Nicht gesetzt",
     "duration-example": "Zum Beispiel 15m",

@@ -21,7 +21,6 @@ export default {
     "checks-passed": "All checks passed.",
     "problems-found": { one: "{count} problem found.", other: "{count} problems found." },
 
-    "no-plugins": "No plugins are installed. Install one with this command:",
     "default-is": "Default ({value})",
     "not-set": "Not set",
     "duration-example": "For example, 15m",

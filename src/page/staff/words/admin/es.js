@@ -20,7 +20,6 @@ export default {
     "checks-passed": "Todas las comprobaciones son correctas.",
     "problems-found": { one: "Se encontró {count} problema.", other: "Se encontraron {count} problemas." },
 
-    "no-plugins": "No hay complementos instalados. Instale uno con este comando:",
     "default-is": "Predeterminado ({value})",
     "not-set": "Sin definir",
     "duration-example": "Por ejemplo, 15m",

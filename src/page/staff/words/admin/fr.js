@@ -20,7 +20,6 @@ export default {
     "checks-passed": "Tous les contrôles sont réussis.",
     "problems-found": { one: "{count} problème détecté.", other: "{count} problèmes détectés." },
 
-    "no-plugins": "Aucune extension n’est installée. Cette commande en installe une\u00a0:",
     "default-is": "Par défaut ({value})",
     "not-set": "Non défini",
     "duration-example": "Par exemple 15m",
