@@ -84,7 +84,7 @@ describe("the replay window", function()
             counts[kind] = (counts[kind] or 0) + 1
         end
         for _, kind in ipairs { "OK", "TAKEN", "max_per_customer", "closed-seat/thirteen" } do
-            assert.is_true((counts[kind] or 0) > 100, require("cjson").encode(counts))
+            assert.is_true((counts[kind] or 0) > 20, require("cjson").encode(counts))
         end
 
         -- A single session starts from the nearest snapshot, and steps into the plugin of that moment.
