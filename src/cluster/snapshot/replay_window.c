@@ -18,7 +18,8 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     if (c->o.replay_bytes != 0) {
         return c->o.replay_bytes;
     }
-    return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 2 : DEFAULT_BYTES;
+    /* An operator who has limited the log gets no more of it than compaction keeps anyway. */
+    return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
 /* Returns whether the log continues directly after a snapshot. */
@@ -62,13 +63,14 @@ static int compare_indexes(const void *a, const void *b)
 }
 
 /* Chooses which of `count` snapshots to keep beside the one at index `newest`, and protects their
- * files from deletion. It sorts `ids`. */
+ * files from deletion. It keeps none if the disk is nearly full. It sorts `ids`. */
 static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t count,
                              uint64_t newest)
 {
     struct snapshot_state *state = c->snapshot_state;
     state->older_count = 0;
-    if (c->o.replay_window_ms != 0 && !precedes_window(c, newest)) {
+    if (c->o.replay_window_ms != 0 && journal_has_space(c->journal) &&
+        !precedes_window(c, newest)) {
         uint64_t lowest = lowest_index_that_fits(c, newest);
         qsort(ids, count, sizeof *ids, compare_indexes);
         for (size_t i = 0; i < count && ids[i].index < newest; i++) {

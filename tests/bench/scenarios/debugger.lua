@@ -3,8 +3,9 @@
 ---     ./dev bench debugger [SECONDS [ROUNDS]]
 ---
 --- Each measurement uses a new cluster of three nodes with 20,000 orders. While it runs, one debugging session after
---- another downloads a snapshot and the log from the leader, and steps through a rejection. The sessions run at the
---- lowest CPU priority, because they would normally be on another machine. The result is one JSON line.
+--- another downloads a snapshot and the log from the leader, and steps through a rejection. The sessions would
+--- normally run on another machine, so they are measured twice: at the lowest CPU priority, and competing with the
+--- nodes for their cores. Each result is one JSON line.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
@@ -12,7 +13,7 @@ local process = require "spec.support.process"
 local json = require "cjson"
 
 cluster.usher = os.getenv "USHER" or "build/release/usher"
-local seconds, rounds = arg[1] or "3", tonumber(arg[2] or 3)
+local seconds, rounds = arg[1] or "2", tonumber(arg[2] or 3)
 
 --- Books seats and returns the result of `usher bench`.
 local function book(c, ...)
@@ -23,17 +24,18 @@ local function book(c, ...)
 end
 
 --- Starts a shell that debugs the newest rejection until the file `stop` exists.
-local function start_sessions(c, leader)
+local function start_sessions(c, leader, niceness)
     local _, listed = c:run("policy", "requests", "--rejected", "--last", "1", "-w", "json")
     local script = [[while [ ! -e "$3" ]; do printf 'decision\nlocals\nback\nlocals\n' |
         "$0" policy debug "$1" --at "$2" || exit; done]]
-    return process.start({ "nice", "-n", "19", "sh", "-c", script, cluster.usher, json.decode(listed)[1].request,
+    return process.start({ "nice", "-n", niceness, "sh", "-c", script, cluster.usher, json.decode(listed)[1].request,
         c:addresses():match(("[^,]+,"):rep(leader - 1) .. "([^,]+)"), c.dir .. "/stop" },
         { out = c.dir .. "/sessions" })
 end
 
---- Returns the bookings per second, and the number of debugging sessions that overlapped with them.
-local function measure(with_debugger)
+--- Returns the bookings per second, and the number of debugging sessions that were started in that time.
+---@param niceness? string The sessions' priority. Without it, nothing is debugged.
+local function measure(niceness)
     local c = cluster.new { profile = "replay_bytes = 1 << 30" }
     local _ <close> = setmetatable({}, { __close = function() c:close() end })
     local leader = c:leader()
@@ -42,12 +44,13 @@ local function measure(with_debugger)
     c:must(leader, "snapshot")
     c:must(leader, "add-event", "1", '[{"row":"A","seats":10}]')
     assert(not c:call(leader, "book", "1", "bob", "A1", "A2", "A3"))
-    local sessions = with_debugger and start_sessions(c, leader)
+    local sessions = niceness and start_sessions(c, leader, niceness)
     local rate = book(c, "--seconds", seconds).per_second
     if not sessions then return rate, 0 end
+    local _, started = sessions:output():gsub("reproduces the recorded decision", "")
     cluster.write(c.dir .. "/stop", "")
     assert(sessions:wait(60) == 0, sessions:output())
-    return rate, select(2, sessions:output():gsub("reproduces the recorded decision", ""))
+    return rate, started
 end
 
 local function median(list)
@@ -55,12 +58,15 @@ local function median(list)
     return list[(#list + 1) // 2]
 end
 
-local alone, debugged, ratios, sessions = {}, {}, {}, 0
+local cases = { { name = "lowest priority", niceness = "19" }, { name = "same priority", niceness = "0" } }
 for round = 1, rounds do
-    local count
-    alone[round] = measure(false)
-    debugged[round], count = measure(true)
-    ratios[round], sessions = debugged[round] / alone[round], sessions + count
+    local alone = measure()
+    for _, case in ipairs(cases) do
+        local rate, sessions = measure(case.niceness)
+        case[round], case.sessions = rate / alone, (case.sessions or 0) + sessions
+    end
 end
-print(json.encode { scenario = "debugger", per_second = median(alone), per_second_debugged = median(debugged),
-    ratio = math.floor(median(ratios) * 100 + 0.5) / 100, sessions = sessions })
+for _, case in ipairs(cases) do
+    print(json.encode { scenario = "debugger", client = case.name, sessions = case.sessions,
+        ratio = math.floor(median(case) * 100 + 0.5) / 100 })
+end
