@@ -133,6 +133,8 @@ describe("the examples of commands", function()
         PREPARE["set-code"]()
         must("set-code", "SPRING", "access")
     end
+    PREPARE.collect = PREPARE.pay
+    PREPARE["keep-house-seats"] = function() must("set-event", "1", "--merge", '{"start":"2099-01-01T19:00Z"}') end
     PREPARE.ticket, PREPARE.reissue = PREPARE.scan, PREPARE.admit
     PREPARE["change-plugin"] = function()
         must("install-plugin", [[{"plugin.lua":"return plugin{name='hello'}"}]], "--yes")

@@ -120,6 +120,7 @@ exports.reserves = async (tools) => {
     await inspect(door, "door-collect");
     await press(door, "Paid in cash");
     await heading(door, "Admit 3");
+    await door.getByText("3 of 4 checked in").waitFor();
     await inspect(door, "door-admit");
     assert.deepEqual(await moneyOf(id), ["payment cash 13050"]);
 

@@ -69,8 +69,8 @@ exports.scans = async (tools) => {
     await scan(`${urls[0]}/orders/${party.order}`, "Not a ticket");
     await page.getByRole("link", { name: "Admit without tickets" }).click();
     await page.getByRole("heading", { name: "Admit 2" }).waitFor();
-    await page.getByRole("button", { name: "Row B, seat 2: admitted" }).click(); // This guest has not arrived yet.
-    await page.getByRole("button", { name: "Row B, seat 2: not admitted" }).waitFor();
+    await page.getByRole("button", { name: "Row B, seat 2 admitted" }).click(); // This guest has not arrived yet.
+    await page.getByRole("button", { name: "Row B, seat 2 not admitted" }).waitFor();
     await page.locator("#ticket").focus();
     await scan("B1", "Already checked in");
     await page.getByRole("button", { name: "Admit B2" }).click();

@@ -15,7 +15,8 @@ exports.inspect = async (page, view) => {
         const folder = process.env.USHER_SCREENSHOTS;
         if (folder) await page.screenshot({ path: `${folder}/${view}-${colorScheme}.png`, fullPage: true });
         const { violations } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-        assert.deepEqual(violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`), [], view);
+        const found = violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`);
+        assert.deepEqual(found, [], `${view}: ${found.join("\n")}`);
         assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${view} is too wide`);
     }
 };

@@ -38,9 +38,11 @@ function resultPanel(className, word, ...more) {
         h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]), h("h1", null, word), ...more);
 }
 
-/** Replaces a result panel, and returns the focus to the field for the next scan. @param {Element} old @param {Element} next */
+/** Replaces a result panel, notifies the view with the event "replaced", and returns the focus to the field for the next scan.
+ * @param {Element} old @param {Element} next */
 function replacePanel(old, next) {
     old.replaceWith(next);
+    next.dispatchEvent(new CustomEvent("replaced", { bubbles: true }));
     if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
 }
 
@@ -96,10 +98,10 @@ async function admittedPanel(session, party, order) {
         const buttons = now.seats.map((seat, i) => {
             const inside = seat.admitted > 0, state = t(inside ? "admitted" : "not-admitted");
             const name = placeName({ ...seat, seat: nameOfSeat(seat.seat) });
-            const button = actionButton({ "aria-pressed": String(inside), "aria-label": `${name}: ${state}` }, "", errorSlot,
+            const button = actionButton({ "aria-pressed": String(inside) }, "", errorSlot,
                 async () => draw(await runCommand("admit", { order: now.order, event: session.event,
                     seats: [placeArgument(session.event, seat)], door: session.door || undefined, undo: inside }), i));
-            fill(button, h("strong", null, name), h("small", null, state));
+            fill(button, h("strong", null, name), " ", h("small", null, state));
             return button;
         });
         fill(seats, buttons.map((button) => h("li", null, button)));

@@ -121,5 +121,6 @@ export async function open({ params: [id], query }) {
         navigate(staffUrl("door"));
     } }, t("stop"));
     return { title: t(id ? "ticket" : "nav-door"), close: poll(COUNT_EVERY_MS, count.refresh),
-        element: h("div", { class: "door stack" }, head, result, lookupForm(session), end) };
+        element: h("div", { class: "door stack", onreplaced: () => count.refresh().catch(() => {}) },
+            head, result, lookupForm(session), end) };
 }
