@@ -88,6 +88,9 @@ Each level includes the ones above it in this table.
 | `operator` | Managing events, listing all orders, and inspecting nodes and scripts. |
 | `admin` | Changing the policy, the members and the API keys, and making backups. |
 
+A user can have a [staff role](../guides/staff.md) instead of a level. Each entry names the lowest role that may run the
+command, if there is one.
+
 ## Common errors
 
 Each entry lists the errors that are specific to its command. Any command can also fail with `BADARG` if an argument is
@@ -157,7 +160,11 @@ local function add_command(out, command)
     add("### " .. command.name)
     field "summary" -- Only `help` shows it.
     add(("`%s`"):format(command.usage))
-    add(("%s. Access: %s. %s. Since %s.%s"):format(kind_of(command), command.access, http_forms(command), field "since",
+    local access = command.access
+    if field "staff_role" ~= "none" and access ~= "public" then
+        access = ("%s, or the staff role %s"):format(access, command.staff_role)
+    end
+    add(("%s. Access: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command), field "since",
         command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
     add(field "description")
     local rows = {}
