@@ -26,6 +26,7 @@ nav:
           - guides/self-service.md
           - guides/season.md
           - guides/box-office.md
+          - guides/staff.md
           - guides/tickets.md
           - guides/reports.md
           - guides/going-online.md

@@ -3,6 +3,8 @@
 local M = {}
 
 local FILES = "lua/commands/*.lua lua/commands/node/*.lua lua/scripts/classic-console.lua"
+-- The modules from which definitions take options or choices. All others are replaced by empty tables.
+local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["engine.audit"] = true }
 local OPTION_PLACEHOLDERS = { duration = "D", json = "J", int = "N" }
 
 local function argument_of(spec, option)
@@ -33,6 +35,12 @@ local function unwrap(text)
     return (text:gsub("%s+", function(blanks) return blanks:find "\n%s*\n" and "\n\n" or " " end))
 end
 
+--- Returns the lowest staff role that may run a command, as command_staff_role() in src/command/permission.c does.
+local function staff_role_of(spec)
+    if spec.staff_role then return spec.staff_role end
+    return spec.access == "operator" and spec.kind == "node" and "none" or require("engine.staff").role_for(spec)
+end
+
 local function definition_of(spec)
     local arguments = {}
     for _, one in ipairs(spec.args or {}) do arguments[#arguments + 1] = argument_of(one, false) end
@@ -40,7 +48,8 @@ local function definition_of(spec)
     return { name = spec.name, aliases = spec.aliases or {}, kind = spec.kind, group = spec.group, access = spec.access,
         read = spec.read, summary = spec.summary, usage = usage_of(spec.name, arguments), example = spec.example,
         args = arguments, since = spec.since, description = spec.description and unwrap(spec.description),
-        response = spec.response, errors = spec.errors or {}, console_only = spec.console_only }
+        response = spec.response, errors = spec.errors or {}, console_only = spec.console_only,
+        staff_role = staff_role_of(spec) }
 end
 
 --- Returns the definitions of all built-in commands, sorted by name.
@@ -49,7 +58,7 @@ function M.all()
     local list = {}
     local globals = setmetatable({
         command = function(spec) list[#list + 1] = definition_of(spec) end,
-        require = function(name) return name == "engine.order_helpers" and require(name) or {} end,
+        require = function(name) return DEFINING_MODULES[name] and require(name) or {} end,
     }, { __index = _G })
     local listing <close> = assert(io.popen("ls " .. FILES))
     for path in listing:lines() do assert(loadfile(path, "t", globals))({ require = globals.require }) end

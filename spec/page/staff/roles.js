@@ -96,7 +96,7 @@ exports.sales = async (tools) => {
     const key = await newKey(tools, "Max", "manager");
     for (let day = 1; day <= 28; day++) {
         await book(tools, key, { event: day % 4 ? "lear-2" : "markup-1", seats: [`B${day}`], set_price: day * 1000,
-            booked_at: `2025-02-${String(day).padStart(2, "0")}T12:00:00Z` });
+            method: day === 3 ? "comp" : "card", booked_at: `2025-02-${String(day).padStart(2, "0")}T12:00:00Z` });
     }
     const page = await visit(tools, key, "/staff/reports/sales");
     await page.getByLabel("From").fill("2025-02-01");
@@ -107,6 +107,7 @@ exports.sales = async (tools) => {
     const heights = await page.locator(".bar-chart i")
         .evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().height));
     assert.deepEqual([heights.length, Math.round(heights[27] / heights[6])], [28, 4]);
+    await page.getByText("The total includes complimentary tickets worth €30.00").waitFor();
     await inspect(page, "sales");
     assert.ok((await exported(page)).endsWith(`"'=1+1 <b>Cats</b>","EUR",7,1120,0,1120\r\n`));
     await page.getByRole("link", { name: "King Lear" }).press("Enter");

@@ -43,9 +43,10 @@ function periodsBetween(from, to, unit) {
 }
 
 /** Returns the totals and the chart for one currency.
- * @param {Sales[]} rows One row for each day or month with sales. @param {string[]} periods @param {"day"|"month"} unit */
-function overview(rows, periods, unit) {
-    const { currency } = rows[0];
+ * @param {Sales[]} rows One row for each day or month with sales. @param {string[]} periods @param {"day"|"month"} unit
+ * @param {{ currency?: string, net: number }[]} comps The value of the complimentary tickets in each currency. */
+function overview(rows, periods, unit, comps) {
+    const { currency } = rows[0], compValue = comps.find((one) => one.currency === currency)?.net ?? 0;
     /** @param {number} amount */
     const amountText = (amount) => money(amount, currency);
     /** @param {string} name */
@@ -65,6 +66,7 @@ function overview(rows, periods, unit) {
         [t("ticket-prices"), amountText(sum("ticket_prices"))], [t("charges"), amountText(sum("charges"))]];
     return h("div", { class: "stack" },
         h("dl", { class: "figures" }, figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
+        compValue > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(compValue) })),
         h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
             h("details", { class: "no-print" }, h("summary", null, t("chart-table")), dataTable(columns, h("tbody", null,
                 rows.map((row) => tableRow(columns, [longName(row[unit]),
@@ -100,13 +102,13 @@ async function load(filters) {
     const { from, to } = filters;
     if (to < from) return h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
     const unit = (Date.parse(to) - Date.parse(from)) / DAY_MS < DAILY_BARS_MAX ? "day" : "month";
-    /** @type {[Sales[], { rows: Sales[], after?: string }]} */
-    const [series, groups] = await Promise.all([runCommand("usher:sales", { ...selection(filters), by: unit }),
-        readGroups(filters)]);
+    /** @type {[Sales[], { rows: Sales[], after?: string }, any[]]} */
+    const [series, groups, comps] = await Promise.all([runCommand("usher:sales", { ...selection(filters), by: unit }),
+        readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
     if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
     const periods = periodsBetween(from, to, unit);
     return h("div", { class: "stack" }, [...new Set(series.map((row) => row.currency))]
-        .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit)),
+        .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit, comps)),
     groupTable(groups, filters));
 }
 

@@ -125,4 +125,5 @@ export default {
     "field-settings": "Einstellungen",
     "field-truncated": "Zu viele Einzelheiten zum Speichern",
     "with-key": "{name} (Schlüssel)",
+    "comp-sales": "Die Summe enthält Freikarten im Wert von {amount}, für die kein Geld einging.",
 };

@@ -126,4 +126,5 @@ export default {
     "field-settings": "Settings",
     "field-truncated": "Too many details to keep",
     "with-key": "{name} (key)",
+    "comp-sales": "The total includes complimentary tickets worth {amount}, which brought in no money.",
 };

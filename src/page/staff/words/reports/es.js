@@ -125,4 +125,5 @@ export default {
     "field-settings": "Ajustes",
     "field-truncated": "Demasiados detalles para guardarlos",
     "with-key": "{name} (clave)",
+    "comp-sales": "El total incluye invitaciones por valor de {amount}, que no generaron ingresos.",
 };

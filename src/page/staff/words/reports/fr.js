@@ -125,4 +125,5 @@ export default {
     "field-settings": "Réglages",
     "field-truncated": "Trop de détails pour les conserver",
     "with-key": "{name} (clé)",
+    "comp-sales": "Le total comprend des invitations d’une valeur de {amount}, qui n’ont rien rapporté.",
 };
