@@ -92,9 +92,7 @@ local function adapt_for_demo(profile)
     profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
     profile.plugins.mail = { secrets = { { name = "mailbox", value = "keep mails in the mailbox" } } }
     local web = profile.web
-    if not web then return end
-    if web.listen:find "^localhost:" then web.url = web.url or "http://" .. web.listen end -- Mails link to it.
-    if web.shop == nil and next(profile.users or {}) == nil then web.shop = { name = "The Playhouse" } end
+    if web and web.shop == nil and next(profile.users or {}) == nil then web.shop = { name = "The Playhouse" } end
 end
 
 -- Returns `value` with defaults filled in. A map becomes a list sorted by name, whose entries have a `name`.
