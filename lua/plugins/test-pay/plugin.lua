@@ -57,8 +57,9 @@ end
 
 --- Shows the checkout page, or stores the outcome that the buyer chose on it.
 local function checkout_page(ctx, req)
-    local attempt = is_allowed(ctx) and usher.payment { req.params.payment, provider = ctx.name }
-    if not attempt then return { status = 404, body = "There is no such payment." } end
+    local attempt, _, code = usher.payment { req.params.payment, provider = ctx.name }
+    if code and code ~= "NOTFOUND" and code ~= "BADARG" then return { status = 503, body = "Please try again." } end
+    if not (attempt and is_allowed(ctx)) then return { status = 404, body = "There is no such payment." } end
     if attempt.status == "open" and req.method ~= "POST" then return { html = render_checkout(attempt) } end
     if attempt.status == "open" and (req.form.outcome == "paid" or req.form.outcome == "failed") then
         assert(usher.set_payment { attempt.payment, data = { outcome = req.form.outcome } })

@@ -32,18 +32,27 @@ local function guest_view(attempt)
         instructions = details.instructions }
 end
 
---- Returns this provider's attempt with the ID in the path, or nil if there is none.
-local function attempt_in_path(ctx, req)
-    local attempt, message, code = ctx.usher.payment { req.params.payment }
-    if not attempt and code ~= "NOTFOUND" then error(message) end
-    return attempt and attempt.provider == ctx.name and attempt or nil
+--- Returns the response for a failed lookup of a payment. Only an unknown ID means that the payment does not exist.
+--- Any other error, such as a missing leader, is temporary.
+local function lookup_failed(message, code)
+    if code and code ~= "NOTFOUND" and code ~= "BADARG" then return problem("NOTREADY", message) end
+    return problem("NOTFOUND", "there is no such payment")
 end
 
---- Returns the attempt in the path if it is for the guest's own order.
+--- Returns this provider's attempt with the ID in the path, or nil and an error response.
+local function attempt_in_path(ctx, req)
+    local attempt, message, code = ctx.usher.payment { req.params.payment }
+    if attempt and attempt.provider == ctx.name then return attempt end
+    return nil, lookup_failed(message, code)
+end
+
+--- Returns the attempt in the path if it is for the guest's own order, or else nil and an error response.
 local function guests_attempt(ctx, req)
-    local attempt = attempt_in_path(ctx, req)
-    local order = attempt and ctx.usher.order { attempt.parts[1].order }
-    return order and order.customer == req.guest and attempt or nil
+    local attempt, rejection = attempt_in_path(ctx, req)
+    if not attempt then return nil, rejection end
+    local order, message, code = ctx.usher.order { attempt.parts[1].order }
+    if order and order.customer == req.guest then return attempt end
+    return nil, lookup_failed(message, code)
 end
 
 -- ---- Starting a payment ----
@@ -134,15 +143,15 @@ end
 
 --- Responds with the status of the guest's own payment attempt.
 local function show_status(_, ctx, req)
-    local attempt = guests_attempt(ctx, req)
-    return attempt and { body = guest_view(attempt) } or problem("NOTFOUND", "there is no such payment")
+    local attempt, rejection = guests_attempt(ctx, req)
+    return attempt and { body = guest_view(attempt) } or rejection
 end
 
 --- Handles a guest's request to abandon a payment attempt. It ends the attempt unless the provider reports it as paid.
 --- If the provider cannot close the checkout, the polling job keeps watching it.
 local function cancel(provider, ctx, req)
-    local attempt = guests_attempt(ctx, req)
-    if not attempt then return problem("NOTFOUND", "there is no such payment") end
+    local attempt, rejection = guests_attempt(ctx, req)
+    if not attempt then return rejection end
     if attempt.status ~= "open" then return { body = guest_view(attempt) } end
     if provider.cancel and attempt.reference then pcall(provider.cancel, ctx, attempt) end
     pcall(sync.attempt, provider, ctx, attempt)
@@ -151,7 +160,10 @@ end
 
 --- Sends the buyer back to the shop. If the provider cannot be reached, the shop shows that it is still waiting.
 local function buyer_returns(provider, ctx, req)
-    local attempt = attempt_in_path(ctx, req)
+    local attempt, rejection = attempt_in_path(ctx, req)
+    if rejection and rejection.status ~= 404 then
+        return { status = 503, body = "The shop cannot check your payment right now. Please reload this page." }
+    end
     if not attempt then return { status = 404, body = "There is no such payment." } end
     local synced, why = pcall(sync.attempt, provider, ctx, attempt)
     if not synced then provider_unavailable(provider, ctx, why) end

@@ -9,7 +9,7 @@ import { HEALTHY, seededRandom, send, sum } from "./fake_provider.mjs";
 import { FakeStripe } from "./fake_stripe.mjs";
 
 const options = JSON.parse(process.argv[2]), random = seededRandom(options.seed);
-const BUYERS = 64, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
+const BUYERS = options.purchases > 10000 ? 160 : 64, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
 const FAULTS = { ...HEALTHY, delayed: 0.1, delayMs: 100, lostRequests: 0.02, lostResponses: 0.02, errors: 0.01,
     lostWebhooks: 0.1, repeatedWebhooks: 0.2, refundMs: 1000 };
 const fakes = { stripe: new FakeStripe(options.key, options.seed + 1), mollie: new FakeMollie(options.key, options.seed + 2) };
@@ -49,10 +49,20 @@ const write = (name, fields) => post(`/v1/${name}`, { ...fields, request: `proof
 const run = async (name, fields = {}) => bodyOf(await post(`/v1/${name}`, fields));
 const orderOf = (purchase) => run("order", { order: purchase.order, linearizable: true });
 
+let failures = 0;
+
+/** Prints a failure. A long run continues after the first few, so that it shows all of its problems at once. */
+function reportFailure(error) {
+    console.log(error);
+    if (++failures === 20) process.exit(1);
+}
+
 /** Calls `work` for each number below `count`, with many calls in flight. */
 async function inParallel(count, work) {
     let next = 0;
-    await Promise.all(Array.from({ length: BUYERS }, async () => { while (next < count) await work(next++); }));
+    await Promise.all(Array.from({ length: BUYERS }, async () => {
+        while (next < count) await work(next++).catch(reportFailure);
+    }));
 }
 
 // ---- The steps of a purchase ----
@@ -239,7 +249,10 @@ for (const [name, fake] of Object.entries(fakes)) {
 bodyOf(await write("add-chart", { id: "hall", plan: [{ row: "A", seats: SEATS_PER_EVENT }] }));
 
 const purchases = [], startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
-await inParallel(options.purchases, async (i) => { purchases[i] = await buy(LOTS[i * 37 % LOTS.length]); });
+await inParallel(options.purchases, async (i) => {
+    purchases[i] = await buy(LOTS[i * 37 % LOTS.length]);
+    if (i % 10000 === 9999) console.log(`${i + 1} purchases after ${elapsed()}`);
+});
 console.log(`bought ${purchases.length} times in ${elapsed()}`);
 await drain();
 await inParallel(purchases.length, (i) => checkPurchase(purchases[i]));
@@ -247,4 +260,4 @@ const recorded = await checkReconciliation(), balance = await checkBalances();
 const paid = Object.values(fakes).flatMap((fake) => fake.payments).filter((payment) => payment.status === "paid");
 console.log(`${paid.length} payments, ${paid.flatMap(ownRefunds).length} refunds, ${recorded} corrections by `
     + `reconcile --record, and ${balance} cents both in the ledger and at the providers, after ${elapsed()}`);
-process.exit(0);
+process.exit(failures > 0 ? 1 : 0);
