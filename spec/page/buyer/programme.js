@@ -117,6 +117,9 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
         await seat.click();
         await page.getByRole("main").getByText(result).waitFor();
     }
+    await page.getByText("The code “friends” has been applied.").waitFor();
+    await page.getByRole("gridcell", { name: /^Row E, seat 9,/ }).click();
+    await page.getByRole("definition").getByText("€73.00").waitFor();
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann");
 
