@@ -119,7 +119,10 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
     }
     await page.getByText("The code “friends” has been applied.").waitFor();
     await page.getByRole("gridcell", { name: /^Row E, seat 9,/ }).click();
-    await page.getByRole("definition").getByText("€73.00").waitFor();
+    await page.getByRole("definition").first().getByText("€73.00").waitFor();
+    await seat.click(); // Removing a seat needs no code, which must not lock the map again.
+    await page.getByRole("definition").first().getByText("€36.50").waitFor();
+    assert.equal(await page.getByText("has no effect").count(), 0);
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann");
 

@@ -13,6 +13,8 @@ const STORAGE_KEY = "usher-codes";
 const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
 /** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
 let render = () => {};
+/** During a presale, only a rejection disproves a code. Removing a seat, for example, succeeds without it. */
+let isPresale = false;
 
 /** Saves the codes for this tab and updates the code field. @param {string} [failure] Why codes were removed. */
 function changed(failure) {
@@ -55,7 +57,7 @@ export function clearCodes() {
  * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
 export function recordCodes(response) {
     for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");
-    for (const code of response.codes_ignored ?? []) if (codes.has(code)) codes.set(code, "ignored");
+    for (const code of response.codes_ignored ?? []) if (codes.has(code) && !isPresale) codes.set(code, "ignored");
     changed();
     return response;
 }
@@ -64,8 +66,10 @@ export function recordCodes(response) {
  * it.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
-    const isSaleClosed = problem.rule === "window" || problem.rule === "sale_dates";
-    if (isSaleClosed) recordCodes({ codes_ignored: [...codes.keys()] }); // No code opens this sale.
+    if (problem.rule === "window" || problem.rule === "sale_dates") { // No code opens this sale.
+        for (const code of codes.keys()) codes.set(code, "ignored");
+        changed();
+    }
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
     // The code would make every further request fail.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
@@ -75,6 +79,7 @@ export function recordRejection(problem) {
 /** Creates the code field. `apply` is called after the buyer has entered a code, and sends it if there is an order.
  * @param {() => Promise<void>} apply @param {boolean} [forPresale] Whether the field is expanded and asks for a presale code. */
 export function createCodeField(apply, forPresale = false) {
+    isPresale = forPresale;
     const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",
         maxlength: 128 });
     const status = h("div", { role: "status", class: "small" });
