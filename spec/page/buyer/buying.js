@@ -115,7 +115,7 @@ exports.failover = async ({ buyer, open, command, urls }) => {
         document.querySelector("[role=timer] strong")?.textContent !== was, before);
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Cid");
-    await page.getByText("H10, H11").waitFor();
+    await page.getByText("Stalls, Row H, seats 10, 11").waitFor();
 };
 
 /** A buyer joins the waiting list of a sold-out event and gets a hold on the seats that are cancelled. */
