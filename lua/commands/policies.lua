@@ -200,18 +200,29 @@ local function default_files(tx)
     return files
 end
 
+--- Returns the files that a request selects: the one that --only names, or else all.
+local function selected_files(req, files)
+    if req.only and not files[req.only] then
+        deny { code = "NOTFOUND", message = ("version %d has no file '%s'"):format(req.version, req.only:sub(1, 200)) }
+    end
+    return req.only and { [req.only] = files[req.only] } or files
+end
+
 --- Implements `policies`, which returns one version with its files, or lists the stored versions.
 local function policies(tx, req)
     local last = newest(tx)
     if req.version == 0 then
-        return { version = 0, author = "", files = default_files(tx), active = last == 0 }
+        return { version = 0, author = "", files = selected_files(req, default_files(tx)), active = last == 0 }
     elseif req.version then
         local record = req.version > 0 and tx:policy_record(req.version)
         if not record then
             deny { code = "NOTFOUND", message = ("version %d is not stored"):format(req.version),
                 hint = "`policy list` shows the stored versions" }
         end
-        return version_details(tx, req.version, { files = tx:policy_files(req.version), active = req.version == last })
+        return version_details(tx, req.version,
+            { files = selected_files(req, tx:policy_files(req.version)), active = req.version == last })
+    elseif req.only then
+        deny { code = "BADARG", message = "--only needs a version" }
     end
     local list = json.list {}
     for version = last, math.max(1, last - VERSIONS_STORED + 1), -1 do
@@ -281,7 +292,9 @@ return {
             its files. Version 0 is the default policy, together with the source of the built-in commands for a policy
             to copy.]],
         args = { { "version", "int", optional = true, help = "the version whose files to show" } },
-        errors = { NOTFOUND = "That version is not stored." },
+        options = { { "only", "string", meta = "FILE", help = "return only this file of the version" } },
+        errors = { NOTFOUND = "That version is not stored, or has no such file.",
+            BADARG = "`--only` needs a version." },
         run = policies,
     },
 }

@@ -51,6 +51,12 @@ describe("the default commands as files to copy", function()
     local house = test.house { rows = { "A: ...." } }
     local answer = house:run "policies 0"
 
+    it("can be read one at a time", function()
+        assert.same({ ["book.lua"] = answer.files["book.lua"] }, house:run("policies 0 --only book.lua").files)
+        house:refuses("policies 0 --only none.lua", { code = "NOTFOUND" })
+        house:refuses("policies --only book.lua", { code = "BADARG" })
+    end)
+
     it("require only the former module names, so that they load on older nodes", function()
         local known, n = {}, 0
         for _, name in ipairs(MODULES) do known["usher." .. name] = true end

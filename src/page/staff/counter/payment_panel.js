@@ -24,7 +24,8 @@ function ledgerList(order) {
     void runCommand("usher:ledger", { order: order.order }).then((/** @type {LedgerEntry[]} */ entries) => {
         fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map((entry) => h("li", null,
             t(`ledger-${entry.kind}`, { amount: money(entry.amount, entry.currency ?? null) }), ", ", h("bdi", null,
-                [methodName(entry.method), entry.reference, entry.user, shortTime(entry.at)].filter(Boolean).join(", ")))));
+                [methodName(entry.method), entry.reference, entry.user?.replace(/^key:/, ""), shortTime(entry.at)]
+                    .filter(Boolean).join(", ")))));
     }, () => fill(list, h("li", null, t("ledger-failed"))));
     return list;
 }

@@ -19,8 +19,8 @@ const MAIN = "policy.lua", DAY_MS = 86400000;
  * default commands are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
-    const { files } = await runCommand("policies", { version });
-    return version === 0 ? { [MAIN]: files[MAIN] } : files;
+    const { files } = await runCommand("policies", { version, only: version === 0 ? MAIN : undefined });
+    return files;
 }
 
 /** Returns the file and line that an error message refers to, or null if it names none.
