@@ -52,6 +52,7 @@ function viewsOf({ event, production, order, code }) {
         ["staff: new event", "/staff/new", "form"],
         ["staff: arrange a chart", "/staff/charts/hall/arrange", "h1"],
         ["staff: till", "/staff/reports/till", "tbody tr, .empty"],
+        ["staff: refunds", "/staff/reports/refunds", "tbody tr, .empty"],
         ["staff: sales of this month", "/staff/reports/sales", ".bar-chart, .empty"],
         ["staff: sales of a year by production", sales(365, "production"), ".bar-chart"],
         ["staff: sales of all years by production", sales(1500, "production"), ".bar-chart"],

@@ -4,6 +4,7 @@ import { can } from "../../data/access.js";
 import { useStyles, useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
 import { openChanges } from "./changes.js";
+import { openRefunds } from "./refunds.js";
 import { openSales } from "./sales.js";
 import { openTill } from "./till.js";
 
@@ -12,7 +13,8 @@ useStyles("reports");
 
 /** Each report's path segment, the command that it needs, and the function that loads its content.
  * @type {[string, string, (query: URLSearchParams) => Promise<HTMLElement>][]} */
-const REPORTS = [["till", "takings", openTill], ["sales", "sales", openSales], ["changes", "audit", openChanges]];
+const REPORTS = [["till", "takings", openTill], ["refunds", "ledger", openRefunds], ["sales", "sales", openSales],
+    ["changes", "audit", openChanges]];
 
 /** @param {import("../../staff.js").Context} context */
 export async function open({ params: [wanted], query }) {

@@ -21,8 +21,12 @@ export const today = () => sheetTime(Date.now()).slice(0, 10);
  * @param {string} text @param {Intl.DateTimeFormatOptions} options */
 export const formatDay = (text, options) => formatTime(Date.parse(text), staffLocale(), options, "UTC");
 
-/** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:". @param {string} [user] */
-export const userName = (user) => user ? user.replace(/^key:/, "") : t("online");
+/** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:", and a plugin, such as a
+ * payment provider, as an online sale. @param {string} [user] */
+export function userName(user) {
+    if (user?.startsWith("plugin:")) return t("online-by", { plugin: user.slice("plugin:".length) });
+    return user ? user.replace(/^key:/, "") : t("online");
+}
 
 /** Returns a labelled date field. @param {string} name @param {string} label @param {string} value */
 export const dayField = (name, label, value) => h("label", null, label,

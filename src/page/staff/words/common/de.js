@@ -69,6 +69,7 @@ export default {
     "tab-waiting": "Warteliste",
     "this-event": "Diese Vorstellung",
     "event-closed": "geschlossen",
+    "event-cancelled": "abgesagt",
     "status-held": "reserviert, nicht bezahlt",
     "status-booked": "verkauft",
     "status-released": "freigegeben",

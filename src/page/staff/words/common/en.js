@@ -70,6 +70,7 @@ export default {
     "tab-waiting": "Waiting list",
     "this-event": "This event",
     "event-closed": "closed",
+    "event-cancelled": "cancelled",
     "status-held": "held, not paid",
     "status-booked": "sold",
     "status-released": "released",

@@ -69,6 +69,7 @@ export default {
     "tab-waiting": "Lista de espera",
     "this-event": "Esta función",
     "event-closed": "cerrada",
+    "event-cancelled": "cancelada",
     "status-held": "reservado, sin pagar",
     "status-booked": "vendido",
     "status-released": "liberado",

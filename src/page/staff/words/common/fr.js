@@ -69,6 +69,7 @@ export default {
     "tab-waiting": "Liste d’attente",
     "this-event": "Cette séance",
     "event-closed": "fermée",
+    "event-cancelled": "annulée",
     "status-held": "réservée, non payée",
     "status-booked": "vendue",
     "status-released": "libérée",

@@ -23,6 +23,7 @@ export default {
     "refunded": "Erstattet",
     "net": "Saldo",
     "online": "Online oder ohne Anmeldung",
+    "online-by": "Online ({plugin})",
     "all-methods": "Alle Zahlungsarten",
     "method-cash": "Bar",
     "method-card": "Karte",
@@ -31,6 +32,13 @@ export default {
     "method-gift-card": "Geschenkkarte",
     "comp-note": "Freikarten stehen mit ihrem Wert in der Liste, zählen aber nicht zu den Summen.",
     "no-takings": "Am {day} wurde nichts eingenommen oder erstattet.",
+
+    "tab-refunds": "Erstattungen",
+    "title-refunds": "Offene Erstattungen",
+    "about-refunds": "Ein Zahlungsanbieter erstattet seine Zahlungen selbst. Zahlen Sie die übrigen zurück und markieren Sie jede Bestellung als erstattet.",
+    "no-refunds": "Es sind keine Erstattungen offen.",
+    "customer": "Kunde",
+    "owed": "Offen",
 
     "from": "Von",
     "to": "Bis",

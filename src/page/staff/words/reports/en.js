@@ -24,6 +24,7 @@ export default {
     "refunded": "Refunded",
     "net": "Net",
     "online": "Online or no login",
+    "online-by": "Online ({plugin})",
     "all-methods": "All methods",
     "method-cash": "Cash",
     "method-card": "Card",
@@ -32,6 +33,13 @@ export default {
     "method-gift-card": "Gift card",
     "comp-note": "Complimentary tickets are listed with their value, but are not part of the totals.",
     "no-takings": "No money was received or refunded on {day}.",
+
+    "tab-refunds": "Refunds",
+    "title-refunds": "Refunds owed",
+    "about-refunds": "A payment provider refunds its own payments. Pay the others back, and mark each order as refunded.",
+    "no-refunds": "No refunds are owed.",
+    "customer": "Customer",
+    "owed": "Owed",
 
     "from": "From",
     "to": "To",

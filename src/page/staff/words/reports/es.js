@@ -23,6 +23,7 @@ export default {
     "refunded": "Reembolsado",
     "net": "Neto",
     "online": "En línea o sin sesión",
+    "online-by": "En línea ({plugin})",
     "all-methods": "Todas las formas",
     "method-cash": "Efectivo",
     "method-card": "Tarjeta",
@@ -31,6 +32,13 @@ export default {
     "method-gift-card": "Tarjeta regalo",
     "comp-note": "Las invitaciones aparecen con su valor, pero no cuentan en los totales.",
     "no-takings": "No se cobró ni se reembolsó nada el {day}.",
+
+    "tab-refunds": "Reembolsos",
+    "title-refunds": "Reembolsos pendientes",
+    "about-refunds": "Un proveedor de pagos reembolsa sus propios pagos. Devuelva los demás y marque cada pedido como reembolsado.",
+    "no-refunds": "No hay reembolsos pendientes.",
+    "customer": "Cliente",
+    "owed": "Pendiente",
 
     "from": "Desde",
     "to": "Hasta",

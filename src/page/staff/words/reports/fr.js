@@ -23,6 +23,7 @@ export default {
     "refunded": "Remboursé",
     "net": "Solde",
     "online": "En ligne ou sans connexion",
+    "online-by": "En ligne ({plugin})",
     "all-methods": "Tous moyens",
     "method-cash": "Espèces",
     "method-card": "Carte",
@@ -31,6 +32,13 @@ export default {
     "method-gift-card": "Carte cadeau",
     "comp-note": "Les invitations figurent avec leur valeur, mais ne comptent pas dans les totaux.",
     "no-takings": "Aucune somme n’a été encaissée ni remboursée le {day}.",
+
+    "tab-refunds": "Remboursements",
+    "title-refunds": "Remboursements dus",
+    "about-refunds": "Un prestataire de paiement rembourse lui-même ses paiements. Remboursez les autres et marquez chaque commande comme remboursée.",
+    "no-refunds": "Aucun remboursement n’est dû.",
+    "customer": "Client",
+    "owed": "Dû",
 
     "from": "Du",
     "to": "Au",

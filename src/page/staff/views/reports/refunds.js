@@ -1,0 +1,45 @@
+/* The list of orders to which the venue still owes a refund, for example after a cancelled performance. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { fetchEvents, runCommand } from "../../data/ask.js";
+import { contactOf, nameOf } from "../../data/contacts.js";
+import { dateAndTime, startOf, titleOf } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { staffUrl } from "../../parts/go.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { emptyReport, moreButton, readPage } from "./report.js";
+
+/** An order's newest ledger entry, with the order and its event unless those have been deleted.
+ * @typedef {{ entry: { order: string, refund_owed: number, currency?: string }, order?: import("../../data/ask.js").Order,
+ *   event?: import("../../data/ask.js").Event }} Refund */
+
+const t = useWords("reports");
+
+/** Reads one page of the refunds that are owed.
+ * @param {string} [cursor] @returns {Promise<{ rows: Refund[], after?: string }>} */
+async function readRefunds(cursor) {
+    const { rows: entries, after } = await readPage("usher:ledger", { owed: true }, cursor);
+    /** @type {[import("../../data/ask.js").Order[], Awaited<ReturnType<typeof fetchEvents>>]} */
+    const [orders, events] = await Promise.all([runCommand("usher:lookup-orders", { orders: entries.map((one) => one.order) }),
+        fetchEvents(entries.map((one) => one.event))]);
+    return { after, rows: entries.map((entry) => ({ entry, order: orders.find((one) => one.order === entry.order),
+        event: events.get(entry.event) })) };
+}
+
+export async function openRefunds() {
+    const page = await readRefunds();
+    if (page.rows.length === 0 && !page.after) return emptyReport(t("no-refunds"));
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("customer")], [t("by-event")], [t("owed"), "number"]];
+    /** @param {string} text */
+    const detail = (text) => text !== "" && h("small", { class: "below" }, h("bdi", null, text));
+    /** @param {Refund} refund */
+    const render = ({ entry, order, event }) => tableRow(columns, [
+        order ? [h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, nameOf(order))),
+            detail(contactOf(order).phone), detail(contactOf(order).email)] : entry.order,
+        event ? [h("bdi", null, titleOf(event)), detail(dateAndTime(startOf(event)))] : "",
+        money(entry.refund_owed, entry.currency)]);
+    const body = h("tbody", null, page.rows.map(render));
+    return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-refunds"))),
+        moreButton(body, page.after, readRefunds, render));
+}
