@@ -48,17 +48,13 @@ static int report_error(const struct error *e)
 void policy_usage(FILE *out)
 {
     (void)fputs(
-        "usage: usher policy new FOLDER                    start from a template\n"
-        "       usher policy types FOLDER                  write the current types for editors\n"
+        "usage: usher policy new FOLDER | types FOLDER     create a folder, or update its types\n"
         "       usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
-        "                                                  run its *_spec.lua files locally\n"
         "       usher policy check PATH                    compile it locally\n"
-        "       usher policy list | show [VERSION] [--only FILE]\n"
-        "       usher policy diff PATH | VERSION [VERSION]\n"
+        "       usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]\n"
         "       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]\n"
         "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
-        "       usher policy rehearse PATH|VERSION [--last N | --since T]\n"
-        "       usher policy profile [PATH|VERSION] [--last N | --since T]\n"
+        "       usher policy rehearse|profile PATH|VERSION [--last N | --since T]\n"
         "       usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N]\n"
         "       usher policy debug REQUEST | ORDER | COMMAND... | PATH | --dap\n"
         "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
