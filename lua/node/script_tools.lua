@@ -12,7 +12,7 @@ local function reject(hint, message, ...) error({ code = "BADARG", message = mes
 local TYPES = {
     string = tostring,
     int = function(text) return math.tointeger(tonumber(text:match "^%-?%d+$" or "")) end,
-    file = function(text) return text:find "[\r\n]" and text or nil end,
+    file = function(text) return (text == "" or text:find "[\r\n]") and text or nil end,
     bool = function() return true end,
 }
 local EXPECTED = { int = "a whole number", file = "the text of a file; write @FILE" }
@@ -82,12 +82,12 @@ end
 
 -- ---- Tables ----
 
---- Returns the text without surrounding white space, or nil if nothing is left.
+--- Returns the text without the white space and NUL bytes that pad it, or nil if nothing is left.
 local function trim(text)
     local first = text:byte(1)
     if first and first > SPACE and text:byte(-1) > SPACE then return text end
-    first = text:find "%S"
-    return first and text:match("^.*%S", first)
+    first = text:find "[^%s\0]"
+    return first and text:match("^.*[^%s\0]", first)
 end
 
 --- Returns the position of each column by its normalized name, or nil unless the row has all required names.
@@ -140,6 +140,38 @@ local function read_rows(text, required)
         records[#records + 1], rows[i] = next(record) and record or nil, false
     end
     return records
+end
+
+-- ---- Dates ----
+
+--- Converts a time of day such as "7:30 PM" to the form "19:30". Returns any other text unchanged.
+local function iso_clock(text)
+    local hour, rest, half = text:match "^(%d%d?)(:[%d:]+) ?([AaPp]?)[Mm]?$"
+    hour = tonumber(hour)
+    if not hour or half ~= "" and (hour < 1 or hour > 12) then return text end
+    return ("%02d%s"):format(half == "" and hour or hour % 12 + (half:lower() == "p" and 12 or 0), rest)
+end
+
+--- Implements script.iso_date.
+local function iso_date(text, order)
+    if order ~= nil and order ~= "dmy" and order ~= "mdy" then
+        reject(nil, "the order of dates must be dmy or mdy, not `%s`", order)
+    end
+    if text:find "^%d%d%d%d%-%d%d%-%d%d[ T]%d%d:[%d:.Z+-]*$" then return text end
+    local first, separator, second, third, clock = text:match "^(%d+)([./-])(%d%d?)%2(%d+)[ ,Tt]*(.*)$"
+    local year, month, day = first, second, third
+    if not first or #first ~= 4 and #third ~= 4 then
+        return nil, ("`%s` is not a date; write it like 2027-05-01 19:30"):format(text:sub(1, 64))
+    elseif #first ~= 4 then
+        order = order or separator == "." and "dmy" -- No country writes the month first with dots.
+        if not order then
+            return nil, ("`%s` may start with the day or the month; use --date-order dmy or mdy")
+                :format(text:sub(1, 64))
+        end
+        year, month, day = third, order == "dmy" and second or first, order == "dmy" and first or second
+    end
+    local function padded(digits) return #digits == 1 and "0" .. digits or digits end
+    return ("%s-%s-%s%s"):format(year, padded(month), padded(day), clock ~= "" and " " .. iso_clock(clock) or "")
 end
 
 -- ---- Batches ----
@@ -221,7 +253,7 @@ end
 ---@return ScriptModule
 return function(context)
     local host, words, shown = context.host, context.globals.arg, nil
-    local M = { dry_run = context.dry_run, rows = read_rows }
+    local M = { dry_run = context.dry_run, rows = read_rows, iso_date = iso_date }
 
     function M.arguments(declaration)
         for _, group in ipairs { "args", "options" } do

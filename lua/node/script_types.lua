@@ -386,3 +386,12 @@ function script.progress(done, total, text) end
 ---@return table<string, string>[] rows The cells by column name, in lower case and with `_` in place of spaces and
 --- hyphens. Empty cells and rows are left out.
 function script.rows(text, required) end
+
+--- Converts a date as spreadsheets write it, such as `1.5.2027 19:30` or `5/1/2027 7:30 PM`, to the form that `time`
+--- and commands accept. It does not check that the date exists.
+---@param text string A numeric date with a four-digit year, and optionally a time of day.
+---@param order? "dmy"|"mdy" Whether the day or the month comes first. It is needed if the year comes last, unless the
+--- date has dots.
+---@return string|nil date Text such as `"2027-05-01 19:30"`, or nil if the form is unknown or ambiguous.
+---@return string? message The error message.
+function script.iso_date(text, order) end

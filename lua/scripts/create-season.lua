@@ -10,6 +10,7 @@ local request = script.arguments {
     options = {
         { "chart", "string", help = "the chart of rows without a cell `chart`" },
         { "zone", "string", help = "the time zone of rows without a cell `zone`" },
+        { "date-order", "string", meta = "dmy|mdy", help = "how to read a date such as 01/05/2027" },
         { "currency", "string", help = "the currency of rows without a cell `currency`" },
         { "rules", "string", help = "the ruleset of rows without a cell `rules`" },
     },
@@ -25,6 +26,9 @@ local function command_of(row)
         if value then table.move({ "--" .. option, value }, 1, 2, #command + 1, command) end
     end
     for name, value in pairs(row) do attributes[name] = value end
+    local start, problem = script.iso_date(row.start, request.date_order)
+    if not start then return nil, problem end
+    attributes.start = start
     attributes.event, attributes.chart, attributes.currency, attributes.rules = nil, nil, nil, nil
     return table.move({ "--", row.event, chart }, 1, 3, #command + 1, command)
 end

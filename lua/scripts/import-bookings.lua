@@ -12,7 +12,10 @@ local request = script.arguments {
     summary = "Books the seats of each row. The columns method and reference are optional.",
     args = { { "bookings", "file",
         help = "a CSV file with the columns event, customer, seats (A1 A2), price (35.00) and booked_at" } },
-    options = { { "zone", "string", default = "UTC", help = "the time zone of dates that have none" } },
+    options = {
+        { "zone", "string", default = "UTC", help = "the time zone of dates that have none" },
+        { "date-order", "string", meta = "dmy|mdy", help = "how to read a date such as 01/05/2027" },
+    },
 }
 
 local events, started = {}, now()
@@ -25,11 +28,13 @@ local function command_of(row)
     events[row.event] = event
     local price, price_problem = money.parse(row.price, event.currency)
     if not price or price < 0 then return nil, price_problem or "the price is negative" end
-    local is_time, booked_at = pcall(time, row.booked_at, request.zone)
+    local date_text, date_problem = script.iso_date(row.booked_at, request.date_order)
+    if not date_text then return nil, date_problem end
+    local is_time, booked_at = pcall(time, date_text, request.zone)
     if not is_time then return nil, ("`%s`: %s"):format(row.booked_at, booked_at) end
     if booked_at > started then return nil, ("`%s` is in the future"):format(row.booked_at) end
     local command = { "book", "--set-price", price, "--booked-at", booked_at }
-    if row.method then command[6], command[7] = "--method", row.method end
+    if row.method then command[6], command[7] = "--method", row.method:lower() end
     if row.reference then table.move({ "--reference", row.reference }, 1, 2, #command + 1, command) end
     local last = #command
     command[last + 1], command[last + 2], command[last + 3] = "--", row.event, row.customer

@@ -135,6 +135,24 @@ describe("an admin script", function()
         assert.truthy(err:find "%[#+%] 4/4 steps\n$", err)
     end)
 
+    it("reads dates as spreadsheets write them, and never guesses the order of day and month", function()
+        local function create(rows, ...)
+            return "lua/scripts/create-season.lua", "@" .. file("dates.csv", rows), "--chart=hall", ...
+        end
+        local rows = "event,start\nd1,2031/5/1 9:05\nd2,5.1.2031 19:30\0\nd3,5/1/2031 7:30 PM\nd4,5/1/2031 12:10 AM\n"
+        fails_with("data row 3", create(rows))
+        fails_with("header row", create "")
+        succeeds(create(rows, "--date-order=mdy"))
+        succeeds(create "event,start\nd5,1.5.2031 8:00\n")
+        for event, start in pairs { d1 = "09:05", d2 = "19:30", d3 = "19:30", d4 = "00:10", d5 = "08:00" } do
+            assert.equal("2031-05-01 " .. start, c:json(1, "event", event).attributes.start)
+        end
+        succeeds("lua/scripts/import-bookings.lua", "@" .. file("dates.csv",
+            "event,customer,seats,price,booked_at,method\nd1,dee,A1,5,04/03/2021 10:00,Cash\n"), "--date-order=dmy")
+        local payment = c:json(1, "ledger", c:json(1, "orders", "--event", "d1")[1].order)[1]
+        assert.same({ "cash", 1614852000000 }, { payment.method, payment.at })
+    end)
+
     it("creates a season and imports its bookings", function()
         local season = "@" .. file("season.csv", "Spring season\n\nEvent;Title;Start\ns1;Tosca;2031-05-01 19:30\n;;\n")
         local function create(csv) return "lua/scripts/create-season.lua", csv, "--chart=hall", "--currency=EUR" end
