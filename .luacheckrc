@@ -12,7 +12,8 @@ files["lua/engine"] = { read_globals = vm }
 files["lua/usher/rules/*.lua"] = { read_globals = vm }
 files["lua/plugins"] = { read_globals = { "plugin", "command", "rule", "deny", "json", "usher", "http", "mail",
     "now", "time", "date", "sleep", "log" } }
-files["lua/templates"] = files["lua/plugins"]
+files["lua/templates/plugin"] = files["lua/plugins"]
+files["lua/templates/policy"] = { read_globals = vm }
 files["lua/usher/payments"] = { read_globals = { "json" } }
 files["spec/data/plugins"] = { read_globals = { "plugin", "usher", "http" }, max_line_length = 130 }
 files["lua/policy"] = { read_globals = vm }
@@ -26,6 +27,7 @@ files["lua/node"] = { read_globals = { "json", "usher" } }
 files["lua/hooks"] = { read_globals = node }
 files["lua/scripts"] = { read_globals = node }
 files["lua/demo"] = { read_globals = node }
+files["lua/templates/script"] = { read_globals = node }
 
 files["spec"] = { std = "+busted" }
 files["tests/fuzz/policy/storm_spec.lua"] = { std = "+busted" }

@@ -135,12 +135,11 @@ local function add_tests(page)
     add_items(page, annotations.read "lua/usher/test/plugins.lua", function(name)
         return name ~= "House" and name:find "^House:" and "h" .. name:sub(2)
     end)
-    add_items(page, annotations.read "lua/usher/test/jobs.lua", function(name)
-        return name:find "^House:" and "h" .. name:sub(2)
-    end)
-    add_items(page, annotations.read "lua/usher/test/scripts.lua", function(name)
-        return name:find "^House:" and "h" .. name:sub(2)
-    end)
+    for _, file in ipairs { "jobs", "scripts", "client_scripts" } do
+        add_items(page, annotations.read("lua/usher/test/" .. file .. ".lua"), function(name)
+            return name:find "^House:" and "h" .. name:sub(2)
+        end)
+    end
     add_items(page, annotations.read "lua/usher/test/property.lua", function(name)
         return name == "M.run" and "test.property"
     end)

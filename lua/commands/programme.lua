@@ -105,7 +105,7 @@ local function list_dates(tx, req)
         if day and day > last + 2 then break end
         local wanted = (not day or day >= first and day <= last) and is_listed(tx, event)
         if wanted and #dates == req.limit or previous and tx:used() >= USED_MAX then
-            response.after = previous.id
+            response.after = assert(previous).id
             break
         end
         if wanted then dates[#dates + 1] = describe(event) end

@@ -333,6 +333,7 @@ local function judge_at(tx, ask, event, trace)
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
             M.begin_rule(rule.name)
+            ---@type table|false|nil
             local denial = rule.seat and judge_seats(tx, ask, rule)
             if not denial and rule.check then
                 denial = check_result(rule, M.protected_call(rule.check, tx, ask))

@@ -91,7 +91,7 @@ local function open(options, debug_session)
     elseif options.as and word then
         text.fail("BADARG", "--as applies only to a command", "add --command if the command has no arguments")
     end
-    if is_spec then
+    if word and is_spec then
         spec_target.run({ path = word, is_folder = native.absolute_path(word .. "/.") ~= nil, filter = options.filter,
             number = options.number }, debug_target)
     elseif not word then
@@ -107,7 +107,7 @@ end
 local function split_command(options)
     if not options[2] and options[1]:find "%s" and not is_spec_path(options[1]) then
         local ok, list = pcall(words.split, options[1])
-        if not ok or not list[1] then text.fail("BADARG", ok and "the command is empty" or list) end
+        if not ok or not list[1] then text.fail("BADARG", ok and "the command is empty" or tostring(list)) end
         table.move(list, 1, #list, 1, options)
     end
     return options

@@ -107,6 +107,8 @@ commands["break"] = function(prompt, rest)
     end
     local location, condition = rest:match "^(%S+)%s+if%s+(.+)$"
     local file, line = parse_location(prompt, location or rest)
+    ---@cast file string
+    ---@cast line integer
     show_breakpoint(session, session:add_breakpoint(file, line, condition))
 end
 

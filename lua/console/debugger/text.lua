@@ -7,6 +7,7 @@ local WORD_CHARACTERS_MAX = 80
 ---@param code string An error code such as "NOTFOUND".
 ---@param message string
 ---@param hint? string
+---@return any nothing It never returns, so that `value or text.fail(...)` has the type of the value.
 function M.fail(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
 --- Formats an error of `fail`, a rejection or any other error value as one message.

@@ -136,7 +136,7 @@ function M.read(tx, req)
     local job = json.decode(req.job)
     local order = tx:order(job.order)
     local is_due, later_ms = applies(tx, job, order)
-    if not is_due then return { job = job, later_ms = later_ms } end
+    if not (is_due and order) then return { job = job, later_ms = later_ms } end
     local events = job.kind == "offer" and M.describe_places(order.seats) or job.kind == "refund" and json.list {}
         or describe_tickets(tx, order, job.event)
     if job.event and #events == 0 then return { job = job } end

@@ -5,6 +5,10 @@ local mailbox = require "mailbox"
 local requests = require "requests"
 local triggers = require "triggers"
 
+---@class (partial) usher.Functions
+---@field mail_content function
+---@field mail_tickets function
+
 local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
 --- Sends the mail that a job describes, unless the order has changed so that it no longer applies.

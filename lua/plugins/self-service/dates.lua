@@ -93,7 +93,7 @@ function M.choices(tx, order, most)
             if #choices >= (most or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
-            if places then
+            if places and price then
                 choices[#choices + 1] = { value = event.id, label = formats.join {
                     formats.time(event.starts_at, event, true), formats.places(places),
                     formats.amount(price, order.currency) } }

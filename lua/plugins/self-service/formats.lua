@@ -67,6 +67,7 @@ end
 local function group_places(places)
     local groups = {}
     for _, place in ipairs(places) do
+        ---@type table?, table?
         local last, name = groups[#groups], place.seat and tickets.describe(place.seat)
         if not name then
             groups[#groups + 1] = { text = ("%d × %s%s"):format(place.count, place.area.label,

@@ -6,6 +6,9 @@ local resale = require "resale"
 local terms = require "terms"
 local words = require "words"
 
+---@class (partial) usher.Functions
+---@field check_offer function
+
 --- Cancels the tickets that the buyer selected, keeps the cancellation fee, and records the rest as a refund owed.
 local function cancel(tx, req)
     local order = req.order

@@ -103,7 +103,8 @@ function M.label(keys, values)
     for _, key in ipairs(type(keys) == "table" and keys or { keys }) do
         for language, text in pairs(TEXTS[key]) do
             local filled = text:gsub("{(%w+)}", function(name)
-                return type(values[name]) == "table" and values[name][language] or values[name]
+                local value = assert(values)[name]
+                return type(value) == "table" and value[language] or value
             end)
             label[language] = (label[language] and label[language] .. " " or "") .. filled
         end
