@@ -64,6 +64,7 @@ nav:
           - guides/embed.md
       - Operate a cluster:
           - guides/install.md
+          - guides/demo.md
           - guides/configure.md
           - guides/tls.md
           - guides/members.md

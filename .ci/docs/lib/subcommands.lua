@@ -41,8 +41,9 @@ return {
     },
     {
         name = "demo", since = "0.1.0", usage = "demo [--config PROFILE] [--file FILE]",
-        description = "Starts the nodes of a profile on this machine, loads a sample cinema and opens a console. The "
-            .. "nodes stop when you leave the console. If a port is in use, all ports are shifted by ten.",
+        description = "Starts the nodes of a profile on this machine, loads a sample theater and a cinema, and "
+            .. "opens a console. The nodes stop when you leave the console. If a port is in use, all ports are "
+            .. "shifted by ten.",
         options = { CONFIG, FILE },
         example = "echo events | usher demo",
     },

@@ -24,8 +24,7 @@ local PAGE = [[<!doctype html>
 <p>The demo sends no mail. These are the latest mails that buyers would have received. <a href="box">Reload</a></p>
 {{mails}}</main></html>]]
 
-local MAIL = [[<details name="mail"{{open}}><summary><strong>{{subject}}</strong> <small>to {{to}}</small></summary>
-{{body}}</details>]]
+local MAIL = "<summary><strong>{{subject}}</strong> <small>to {{to}}</small></summary>{{body}}"
 
 --- Returns whether this node keeps mails instead of sending them.
 ---@param ctx PluginContext
@@ -63,8 +62,8 @@ function M.route(ctx)
     local mails, template = {}, html.template(MAIL)
     for i, key in ipairs(ctx:keys(PREFIX)) do
         local kept = ctx:get(key)
-        mails[#mails + 1] = kept and template { subject = kept.subject, to = kept.to, body = html.raw(kept.body),
-            open = html.raw(i == 1 and " open" or "") }
+        mails[#mails + 1] = kept and ('<details name="mail"%s>%s</details>'):format(i == 1 and " open" or "",
+            template { subject = kept.subject, to = kept.to, body = html.raw(kept.body) })
     end
     return { html = html.template(PAGE) { mails = html.raw(table.concat(mails)) } }
 end

@@ -45,7 +45,7 @@ exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {
     const newest = page.locator("details[open]", { hasText: "60.60 EUR" });
     for (const deadline = Date.now() + 30000; await newest.count() === 0;) {
         assert.ok(Date.now() < deadline, "the mail is not in the mailbox");
-        await page.goto("/x/mail/box");
+        assert.equal((await page.goto("/x/mail/box"))?.status(), 200);
     }
     const codes = await newest.locator("img").evaluateAll((images) => images.map((one) => one.naturalWidth > 0));
     assert.deepEqual(codes, [true, true]);

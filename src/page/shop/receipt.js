@@ -14,12 +14,12 @@ function lineLabel(line) {
 /** @param {import("./what.js").Order} order */
 export function receipt(order) {
     const free = order.price === 0 && order.lines.every((line) => line.total === 0);
-    /** @param {import("./what.js").Line} line @param {number} sum @param {string} [name] */
-    const row = (line, sum, name) => h("div", { class: name }, h("dt", null, lineLabel(line)),
-        h("dd", null, money(sum, order.currency)));
+    /** @param {import("./what.js").Line} line @param {string} sum @param {string} [name] */
+    const row = (line, sum, name) => h("div", { class: name }, h("dt", null, lineLabel(line)), h("dd", null, sum));
     return h("dl", { class: "receipt" },
         h("div", { class: "total" }, h("dt", null, translate("total")), h("dd", null,
             free ? translate("free-of-charge") : money(order.price, order.currency))),
-        !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, line.total)),
-        !free && order.lines.map((line) => line.included !== undefined && row(line, line.included, "included")));
+        !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, money(line.total, order.currency))),
+        !free && order.lines.map((line) => line.included !== undefined
+            && row(line, translate("amount-included", { price: money(line.included, order.currency) }), "included")));
 }

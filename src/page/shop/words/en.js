@@ -57,6 +57,7 @@ export default {
     "rule-sale_dates": "These tickets are not on sale online at the moment.",
     "presale-code": "Presale code",
     "presale-rejected": "Please enter a valid presale code to select seats.",
+    "amount-included": "incl. {price}",
     "fees-included": "Prices include all fees and taxes",
     "fees-breakdown": "{category}: {total} is {price} for the ticket and {fees} in fees and taxes.",
     "fees-once": "Of that, {amount} is charged only once per order.",
