@@ -67,7 +67,8 @@ exports.season = async (tools) => {
         assert.deepEqual([new Date(date.starts_at).toLocaleTimeString("en-GB", { timeZone: "Europe/London" }), date.sale.state,
             date.currency, date.price_from, date.price_to], ["19:30:00", "on_sale", "GBP", 1800, 4500]);
     }
-    assert.equal((await command("book", { event: dates[20].event, customer: "ann", seats: ["E1"], code: ["spring"] })).price, 1620);
+    const order = await command("book", { event: dates[20].event, customer: "ann", seats: ["E1"], code: ["spring"] });
+    assert.equal(order.price, 1620);
     await click("link", "Productions");
     await page.getByRole("link", { name: MARKUP }).waitFor();
     await page.waitForFunction(() => document.querySelector("img")?.naturalWidth === 1600);
