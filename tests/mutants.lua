@@ -340,8 +340,8 @@ return {
     {
         name = "undo-record-dropped", breaks = "every change of a transaction can be undone",
         file = "src/store/undo.c",
-        from = "    g->records[g->len++] = u;\n",
-        to = "    if (u.kind != UNDO_KV) {\n        g->records[g->len++] = u;\n    }\n",
+        from = "    undo_apply(s, u, true, true);\n    g->len++;\n",
+        to = "    undo_apply(s, u, true, true);\n    g->len += u->kind != UNDO_KV;\n",
         test = "test_store_undo", case = "test_undo_to_savepoint",
     },
     {
@@ -407,7 +407,7 @@ return {
     {
         name = "snapshot-without-barrier", breaks = "a snapshot is not affected by changes made while it is written",
         file = "src/store/undo.c",
-        from = "        snapshot_barrier(s, &u);\n", to = "        (void)snapshot_barrier;\n",
+        from = "        snapshot_barrier(s, u);\n", to = "        (void)snapshot_barrier;\n",
         test = "test_snapshot", case = "test_ignores_concurrent_changes",
     },
 
