@@ -1,0 +1,25 @@
+/* The owner installs a plugin that needs settings, by keyboard alone. */
+"use strict";
+const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
+
+exports.install = async ({ buyer, open }) => {
+    const page = await buyer({ extraHTTPHeaders: { Authorization: `Basic ${btoa("owner:stage door")}` } });
+    const dialog = page.getByRole("dialog"), offer = page.getByRole("button", { name: "Install: Bank transfer" });
+    page.setDefaultTimeout(60000);
+    await open(page, "/staff/plugins");
+    await page.getByRole("button", { name: "Install: Stripe" }).press("Enter");
+    await dialog.getByText("plugins.stripe.secrets").waitFor();
+    await inspect(page, "plugin-install");
+    await page.keyboard.press("Escape");
+    await page.locator("button:focus[aria-label='Install: Stripe']").waitFor();
+
+    await page.getByLabel("Account holder").fill("<b>Playhouse</b> = Ltd");
+    await page.getByLabel("IBAN").fill("DE02120300000000202051");
+    await inspect(page, "plugin-catalog");
+    await offer.press("Enter");
+    await dialog.getByRole("button", { name: "Install" }).press("Enter");
+    const installed = (name) => page.getByRole("region", { name, exact: true });
+    assert.equal(await installed("transfer").locator("[name=holder]").inputValue(), "<b>Playhouse</b> = Ltd");
+    assert.deepEqual([await offer.count(), await installed("stripe").count()], [0, 0]);
+};
