@@ -58,10 +58,10 @@ exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {
     // The cinema has no currency, so its buyers cannot use the test provider.
     await command("deploy-policy", { source: "return policy { price = function() return 12 end }" });
     const cinema = await buyer();
-    await open(cinema, "/events/4");
+    await open(cinema, "/events/3");
     await chooseSeats(cinema, "C", 1);
     await press(cinema, "Continue");
     await enterDetails(cinema);
-    await cinema.getByRole("button", { name: /pay at the door/i }).click();
+    await cinema.getByRole("button", { name: /at the door$/ }).click();
     await cinema.getByText(CONFIRMED).waitFor();
 };

@@ -19,7 +19,8 @@ export function receipt(order) {
     return h("dl", { class: "receipt" },
         h("div", { class: "total" }, h("dt", null, translate("total")), h("dd", null,
             free ? translate("free-of-charge") : money(order.price, order.currency))),
-        !free && order.lines.filter((line) => line.included === undefined).map((line) => row(line, money(line.total, order.currency))),
+        !free && order.lines.filter((line) => line.included === undefined)
+            .map((line) => row(line, money(line.total, order.currency))),
         !free && order.lines.map((line) => line.included !== undefined
             && row(line, translate("amount-included", { price: money(line.included, order.currency) }), "included")));
 }
