@@ -93,7 +93,7 @@ exports.finds = async (tools) => {
         await page.getByRole("searchbox").fill("");
         await page.locator("#results").evaluate((element) => element.replaceChildren());
     }
-    await page.goto(page.url().replace(/orders.*/, `orders/${order}`));
+    await page.goto(`/staff/orders/${order}`);
     await page.getByRole("heading", { name: mark }).waitFor();
     await page.getByText("Not checked in yet.").waitFor();
     await page.getByRole("button", { name: "Admit 2" }).click();
