@@ -13,8 +13,8 @@ local function argument_of(spec, option)
     local placeholder = spec.meta or choices and table.concat(choices, "|") or option and OPTION_PLACEHOLDERS[kind]
         or (spec.many and name:gsub("s$", "") or name):upper()
     return { name = name, type = kind, option = option, required = not (option or spec.optional or spec.default),
-        many = spec.many or false, value = placeholder, choices = choices, default = spec.default,
-        complete = spec.complete and true, help = spec.help }
+        many = spec.many or false, value = placeholder, choices = choices,
+        default = spec.default and tostring(spec.default), complete = spec.complete and true, help = spec.help }
 end
 
 local function usage_of(name, arguments)
