@@ -65,7 +65,8 @@ local function alternative_to(tx, req, hold)
     end
     local settings, plain = tx:settings(event), one and event == req.event
     local judged = not one or #settings.rules > 0 or settings.price ~= nil
-    for _, seats in ipairs(one and alternatives.near(tx, req.seats, { most = judged and 6 or 1 }) or {}) do
+    local near = one and alternatives.near -- A copy of this file also runs on older nodes, which lack the function.
+    for _, seats in ipairs(near and near(tx, req.seats, { most = judged and 6 or 1 }) or {}) do
         if not judged or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
     end
     local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold })

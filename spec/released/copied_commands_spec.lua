@@ -22,6 +22,7 @@ describe("a policy with copies of this version's commands", function()
             c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
             c:must(1, "deploy-policy", bundle)
             assert.equal("booked", c:must(1, "book", "1", "ann", "A1").status)
+            assert.matches("^TAKEN .*A2", select(2, c:call(1, "book", "1", "bob", "A1")))
         end)
     end
 end)
