@@ -1,4 +1,5 @@
-/* Stores the signatures of all orders and searches them. See search_index.h.
+/* Stores a signature (a Bloom filter of the searchable text) for each order, and uses the
+ * signatures to search the orders. See search_index.h.
  *
  * The signatures are bit-sliced: a page covers PAGE_SLOTS orders, and has one row for each bit of
  * the signature. A search thus tests one bit of all those orders by reading one cache line. */
@@ -11,7 +12,7 @@
 
 #define PAGE_SLOTS 512
 
-/* One bit for each slot of a page. */
+/* A bitmap with one bit for each order slot that an index page covers. */
 struct slot_set {
     uint64_t words[PAGE_SLOTS / 64];
 };
@@ -19,7 +20,7 @@ struct slot_set {
 struct signature_page {
     struct slot_set rows[SIGNATURE_BITS];
     struct slot_set used;   /* The slots that have a signature. */
-    uint64_t newest_serial; /* No order in this page has a higher serial. */
+    uint64_t newest_serial; /* No order in this page has a higher serial number. */
 };
 
 static void free_pages(struct search_index *index)
@@ -54,7 +55,8 @@ static void follow_store(struct search_index *index, struct store *s)
     }
 }
 
-/* Returns the page of a slot and creates it if necessary. Returns NULL if memory runs out. */
+/* Returns the index page that covers an order slot, and creates the page if necessary. Returns NULL
+ * if memory runs out. */
 static struct signature_page *page_for(struct search_index *index, uint32_t slot)
 {
     uint32_t number = slot / PAGE_SLOTS;
@@ -74,8 +76,8 @@ static struct signature_page *page_for(struct search_index *index, uint32_t slot
     return index->pages[number];
 }
 
-/* Replaces a slot's signature with that of its current order, if it has one. Returns false if
- * memory runs out. */
+/* Recomputes the signature (a Bloom filter) of the order in a slot. If the slot is free, it only
+ * clears the old signature. Returns false if memory runs out. */
 static bool index_slot(struct search_index *index, const struct store *s, uint32_t slot)
 {
     uint64_t serial, bit = (uint64_t)1 << (slot % 64);
@@ -105,8 +107,8 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     return true;
 }
 
-/* Indexes the changed slots from *next up to `end`, and advances *next. Returns false if memory
- * runs out. */
+/* Indexes the changed order slots from *next up to `end`, and advances *next. It stops early when
+ * the time slice is over. Returns false if memory runs out. */
 static bool index_changes(struct search_index *index, struct store *s, uint32_t *next, uint32_t end,
                           struct work_slice slice)
 {
@@ -137,8 +139,8 @@ int search_index_update(struct search_index *index, struct store *s, struct work
 
 /* ---- Searching ---- */
 
-/* Removes from `slots` those whose signatures lack a required bit. Returns false if none is left.
- */
+/* Removes from `slots` every order whose signature (a Bloom filter) lacks a bit of `required`.
+ * Returns false if no order is left. */
 static bool require_bits(const struct signature_page *page, const struct search_signature *required,
                          struct slot_set *slots)
 {
@@ -158,7 +160,8 @@ static bool require_bits(const struct signature_page *page, const struct search_
     return true;
 }
 
-/* Removes from `slots` those that cannot match the term. Returns false if none is left. */
+/* Removes from `slots` every order whose signature (a Bloom filter) shows that it cannot match the
+ * search term. Returns false if no order is left. */
 static bool require_term(const struct signature_page *page, const struct search_term *t,
                          struct slot_set *slots)
 {
@@ -184,7 +187,8 @@ static uint64_t serial_to_beat(const struct search_run *run)
     return run->hits_count == run->limit ? run->hits[run->limit - 1].serial : 0;
 }
 
-/* Inserts a hit in order of serials. If the result is full, it drops the oldest hit. */
+/* Inserts a matching order into the search result, which is sorted from newest to oldest. If the
+ * result is full, the oldest order is dropped. */
 static void add_hit(struct search_run *run, struct search_hit hit)
 {
     run->hits_count += run->hits_count < run->limit;
@@ -195,7 +199,8 @@ static void add_hit(struct search_run *run, struct search_hit hit)
     run->hits[at] = hit;
 }
 
-/* Adds the order in a slot to the result if it matches. Returns false if memory runs out. */
+/* Adds the order in a slot to the search result if it matches the query. Returns false if memory
+ * runs out. */
 static bool check_candidate(struct search_index *index, const struct store *s,
                             struct search_run *run, uint32_t slot)
 {
@@ -213,8 +218,9 @@ static bool check_candidate(struct search_index *index, const struct store *s,
     return true;
 }
 
-/* Searches the rest of the page that ends at run->scan_end, and lowers run->scan_end. High slots
- * come first, because they usually hold the newest orders. Returns false if memory runs out. */
+/* Searches the slots below run->scan_end in one index page, and lowers run->scan_end to where it
+ * stopped. High slots come first, because they usually hold the newest orders. Returns false if
+ * memory runs out. */
 static bool scan_page(struct search_index *index, const struct store *s, struct search_run *run,
                       struct work_slice slice)
 {

@@ -1,12 +1,13 @@
 /* The search index of one node, and searches over it.
  *
- * The index is derived from the store and is never replicated or written to disk. It holds one
- * signature (search_match.h) of 64 bytes for each order, and no text. A search uses the signatures
- * to find candidates, and compares each candidate with the order as it is now. It therefore never
- * finds data that has been erased, even before the index has caught up.
+ * The index is derived from the store and is never replicated or written to disk. For each order,
+ * it holds a signature, which is a Bloom filter of 64 bytes (search_match.h), and no text. A search
+ * uses the signatures to find candidates, and compares each candidate with the order as it is now.
+ * It therefore never finds data that has been erased, even before the index has caught up.
  *
- * All work is done in slices. Every function takes the node's current store, which may have changed
- * or been replaced since the previous call. */
+ * All work is done in short time slices, so that the event loop can run in between. Every function
+ * takes the node's current store, which may have changed or been replaced since the previous
+ * call. */
 #ifndef USHER_SCRIPT_SEARCH_INDEX_H
 #define USHER_SCRIPT_SEARCH_INDEX_H
 
@@ -24,7 +25,8 @@ struct search_index {
 };
 void search_index_close(struct search_index *index);
 
-/* Updates the signatures of changed orders. Sets *done if none is left. Returns 0 or ERR_NOMEM. */
+/* Indexes the orders that have changed, for one time slice. Sets *done to whether the index is now
+ * up to date. Returns 0 or ERR_NOMEM. */
 int search_index_update(struct search_index *index, struct store *s, struct work_slice slice,
                         bool *done, struct error *e);
 
@@ -37,7 +39,7 @@ struct search_hit {
 struct search_run {
     struct search_query query;
     uint32_t limit;  /* From 1 to SEARCH_RESULTS_MAX + 1. */
-    uint64_t before; /* Only orders with a lower serial match. */
+    uint64_t before; /* Only orders with a lower serial number match. */
 
     struct search_hit hits[SEARCH_RESULTS_MAX + 1]; /* Newest first. */
     uint32_t hits_count;
@@ -47,8 +49,9 @@ struct search_run {
     uint32_t scan_end; /* The slots below this one have not been searched yet. */
 };
 
-/* Continues a search. Once it sets *done, run->hits has the result, which covers every change from
- * before the first call. Returns 0 or ERR_NOMEM. */
+/* Continues a search for one time slice. Once it sets *done, run->hits has the result, which
+ * reflects every change to the store that was made before the first call. Returns 0 or
+ * ERR_NOMEM. */
 int search_continue(struct search_index *index, struct store *s, struct search_run *run,
                     struct work_slice slice, bool *done, struct error *e);
 

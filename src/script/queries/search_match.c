@@ -1,7 +1,8 @@
-/* Builds search documents and queries, and compares them. See search_match.h.
+/* Extracts the searchable text of orders, parses queries, and compares the two. See search_match.h.
  *
- * Invariant: if a term matches a document in some way, the document's signature has all the bits
- * that the term requires for that way. Both sides therefore use the same sign_*() functions. */
+ * The sign_*() functions set bits in a signature, which is a Bloom filter. If a search term matches
+ * an order, the order's signature must have all the bits that the term requires for that kind of
+ * match. Orders and terms therefore use the same functions. */
 #include "script/queries/search_match.h"
 
 #include <string.h>
@@ -16,17 +17,19 @@
 #define INFIX_BYTES_MIN   4   /* A shorter term must be at the start of a word. */
 #define ID_PREFIX_BYTES   6   /* Shorter prefixes of random IDs would match names by chance. */
 #define PHONE_DIGITS_MIN  4
-/* Two numbers that share this many last digits can differ in their country or trunk prefix. */
+/* Two phone numbers that share this many last digits count as equal even if only one of them has a
+ * country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
-/* A term requires at least four bits, so that about 1% of other orders become candidates. A label
- * is an alternative for every term, so it needs more. */
+/* How many Bloom filter bits each item sets. A search term requires at least four bits, so that
+ * only about 1% of the orders that do not match become candidates. Every term is also tried as a
+ * label, so a label sets more bits to add few false candidates. */
 #define BITS_PER_SEQUENCE 2
 #define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
 
 /* ---- Signatures ---- */
 
-/* Sets `count` bits, at most 7, that are derived from a 64-bit hash. */
+/* Sets `count` bits (at most 7) of a Bloom filter. Their positions are taken from a 64-bit hash. */
 static void set_bits(struct search_signature *sig, uint64_t hash, int count)
 {
     _Static_assert(SIGNATURE_BITS == 1 << 9, "a bit number takes 9 bits of the hash");
@@ -63,13 +66,15 @@ static void sign_words(struct search_signature *sig, struct span text)
     }
 }
 
-/* Adds a label that must match as a whole to a signature (a Bloom filter). */
+/* Adds a label, such as a seat label or a promotion code, to a signature (a Bloom filter). Only the
+ * whole label matches. */
 static void sign_label(struct search_signature *sig, struct span label)
 {
     set_bits(sig, hash64(label.data, label.len), BITS_PER_LABEL);
 }
 
-/* Adds the first ID_PREFIX_BYTES of a folded order ID to a signature, if it has that many. */
+/* Adds the first ID_PREFIX_BYTES of an order ID to a signature (a Bloom filter), unless the ID is
+ * shorter. `folded` comes from search_fold(), so it starts with a space. */
 static void sign_id(struct search_signature *sig, struct span folded)
 {
     if (folded.len > ID_PREFIX_BYTES) {
@@ -112,7 +117,8 @@ struct search_signature search_document_sign(const struct search_document *d, co
 
 /* ---- Documents ---- */
 
-/* Appends text as one line, folded for searching, unless it is empty. */
+/* Appends text as one line, in lower case and without accents (see search_fold()). Empty text is
+ * skipped. */
 static void add_line(struct buf *lines, struct span text)
 {
     if (text.len > 0) {
@@ -130,7 +136,7 @@ static void add_phone(struct search_document *d, struct span phone)
     }
 }
 
-/* Adds a seat's label. "Stalls-A13" can also be found as "A13". */
+/* Adds a seat's label to an order's searchable text. "Stalls-A13" can also be found as "A13". */
 static void add_seat(struct search_document *d, struct span label)
 {
     const char *hyphen = label.len > 0 ? memchr(label.data, '-', label.len) : NULL;
@@ -140,7 +146,7 @@ static void add_seat(struct search_document *d, struct span label)
     }
 }
 
-/* Adds a place's label and alias, or its area's name, to an order's searchable text. */
+/* Adds a seat's label and alias, or a standing area's name, to an order's searchable text. */
 static void add_place(struct search_document *d, const struct store *s, const struct place *p)
 {
     const struct event *ev = store_event_number(s, p->event);
@@ -159,7 +165,8 @@ static void add_place(struct search_document *d, const struct store *s, const st
     }
 }
 
-/* Adds the seat labels that an order has saved from removed events to its searchable text. */
+/* Adds the labels of an order's seats at removed events to its searchable text. The order keeps
+ * those labels because the events no longer exist. */
 static void add_removed_places(struct search_document *d, const struct store *s,
                                const struct order *o)
 {
@@ -179,7 +186,7 @@ static void add_removed_places(struct search_document *d, const struct store *s,
     }
 }
 
-/* Adds an order's contact details and promotion codes. */
+/* Adds an order's contact details and promotion codes to its searchable text. */
 static void add_fields(struct search_document *d, const struct store *s, const struct order *o)
 {
     struct order_row row;
@@ -194,8 +201,8 @@ static void add_fields(struct search_document *d, const struct store *s, const s
     }
 }
 
-/* Adds the members `name`, `email` and `phone` of an order's metadata, where programs usually store
- * the buyer's details. Returns false if memory runs out. */
+/* Adds the members `name`, `email` and `phone` of an order's metadata to its searchable text,
+ * because clients usually store the buyer's details there. Returns false if memory runs out. */
 static bool add_metadata(struct search_document *d, struct span metadata)
 {
     struct json_scan scan;
@@ -249,8 +256,8 @@ void search_document_free(struct search_document *d)
 
 /* ---- Queries ---- */
 
-/* Returns the text that a term looks for in a document's words. It keeps the leading space if the
- * term must be at the start of a word. */
+/* Returns the substring to find in an order's name, email address and customer ID. For a short
+ * term, it includes the leading space, so that the term matches only at the start of a word. */
 static struct span wanted_words(const struct search_term *t)
 {
     struct span folded = buf_span(&t->folded);
@@ -301,7 +308,8 @@ static size_t term_bytes(struct span text)
     return end;
 }
 
-/* Sets the ways in which a term can match, and the bits that each requires. */
+/* Determines whether a search term could match words, a label, an order ID or a phone number, and
+ * computes the Bloom filter bits that each kind of match requires. */
 static void sign_term(struct search_term *t)
 {
     struct span folded = buf_span(&t->folded), digits = significant_digits(buf_span(&t->digits));
@@ -338,7 +346,8 @@ static int add_term(struct search_query *q, struct span text, bool phone, struct
     return code;
 }
 
-/* Adds the terms of a text whose spaces are all ASCII. */
+/* Splits a search text into terms and adds them to the query. The caller must have replaced Unicode
+ * spaces with ASCII ones. Returns 0 or an error code. */
 static int add_terms(struct search_query *q, struct span text, struct error *e)
 {
     for (size_t at = 0; at < text.len;) {
@@ -398,7 +407,8 @@ static bool has_label(const struct search_document *d, struct span label)
     return false;
 }
 
-/* Returns true if a phone number contains the digits, or equals them without their country code. */
+/* Returns true if one of an order's phone numbers contains `digits`, or if `digits` is that number
+ * with a country code in front. */
 static bool has_phone(const struct search_document *d, struct span digits)
 {
     for (struct span lines = buf_span(&d->phones); lines.len > 0;) {

@@ -26,7 +26,9 @@ struct search_signature {
     uint64_t words[SIGNATURE_BITS / 64];
 };
 
-/* Zero it before first use. It can be reused, and search_document_free() frees it. */
+/* The searchable text of one order. Text is folded, which means that it is in lower case and has no
+ * accents (search_fold.h). Zero the struct before first use. It can be reused, and
+ * search_document_free() frees it. */
 struct search_document {
     struct buf words;  /* Folded fields, each followed by a newline. */
     struct buf labels; /* Folded labels and codes, with a newline before and after each. */
@@ -36,6 +38,8 @@ struct search_document {
 
 enum search_way { MATCH_WORDS, MATCH_LABEL, MATCH_ID, MATCH_PHONE, MATCH_WAYS };
 
+/* One word or phone number of a query. For each way to match, `possible` says whether the term can
+ * match that way, and `required` has the bits that an order's signature then needs. */
 struct search_term {
     struct buf folded, digits;
     bool possible[MATCH_WAYS];
@@ -45,13 +49,14 @@ struct search_term {
 struct search_query {
     struct search_term terms[SEARCH_TERMS_MAX];
     size_t terms_count;
-    uint32_t event; /* Only orders with a place at the event with this number match. 0 for any. */
-    struct search_signature required; /* The bits that `event` requires. */
+    uint32_t event; /* If not 0, only orders for the event with this number match. */
+    struct search_signature required; /* The signature bits that `event` requires. */
 };
 
-/* Fills `d` from an order. Returns false if memory runs out. */
+/* Extracts the searchable text of the order `o` into `d`. Returns false if memory runs out. */
 bool search_document_read(struct search_document *d, const struct store *s, const struct order *o);
 void search_document_free(struct search_document *d);
+/* Returns the signature (a Bloom filter) of the order `o`, whose searchable text is `d`. */
 struct search_signature search_document_sign(const struct search_document *d,
                                              const struct order *o);
 
