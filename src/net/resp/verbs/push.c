@@ -23,8 +23,10 @@
 
 #define PREFIX "event:"
 
-/* Returns true if a push message for this subscription may be sent ahead of the pending
- * responses. */
+/* Returns true if a push message can be written directly instead of being queued. That is always
+ * possible if no response is pending. With RESP3, the message may also overtake pending responses,
+ * provided that the SUBSCRIBE has been confirmed (`collected` has reached `after`), no EXEC or
+ * BATCH array is partly written (`part`), and no earlier push message is still queued. */
 static bool can_bypass_queue(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
