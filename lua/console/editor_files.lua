@@ -22,7 +22,7 @@ local GLOBALS = {
     plugin = { "usher/types/policy_globals", "node/script_types", "node/plugin_types" },
 }
 
---- Returns the files that only scripts and plugins need, and that are not among the sources.
+--- Returns the generated annotation files, which only scripts and plugins need.
 ---@param commands table[] The definitions, as the command `commands` lists them.
 ---@return table<string, string> files The text of each file by path.
 function M.generated(commands)
@@ -30,7 +30,8 @@ function M.generated(commands)
         ["usher/script.lua"] = "---@meta\n---@type ScriptModule\nlocal script\nreturn script\n" }
 end
 
---- Adds the comment blocks of a source file that declare a class or an alias to `blocks`, by its name.
+--- Finds the comment blocks in a source file that declare a class or an alias, and stores each in `blocks` under the
+--- declared name.
 local function add_declarations(blocks, source)
     local lines = {}
     for line in (source .. "\n\n"):gmatch "(.-)\n" do

@@ -58,7 +58,8 @@ local function queue_output(adapter, category, output)
     if output ~= "" then queue_event(adapter, "output", { category = category, output = output }) end
 end
 
---- Sends the response to a request, and then the queued events. `result` is the body, or the error unless `ok`.
+--- Sends the response to a request, and then the queued events. `result` is the response's body if `ok` is true, and
+--- otherwise the error.
 local function respond(adapter, request, ok, result)
     local response = { type = "response", request_seq = request.seq, command = request.command, success = ok }
     if ok then
@@ -80,7 +81,8 @@ local function read_file(path)
     return file and file:read "a"
 end
 
---- Returns the path of a local file with the same text as `file`, or false. A plugin's files may lack their prefix.
+--- Returns the path of a local file with the same text as `file`, or false. For a plugin's file, it also tries the path
+--- without the leading plugin name.
 local function find_local_copy(adapter, file)
     local folder = native.absolute_path(adapter.launch.folder or adapter.session.target.folder or ".") or "."
     for _, name in ipairs { file, file:match "^[^/]+/(.+)$" } do
@@ -103,7 +105,8 @@ local function source_of(adapter, file)
     end
 end
 
---- Returns the file that the protocol's `Source` stands for, or nil. Among equal files, the same name is preferred.
+--- Returns the name of the traced file that an editor's `Source` refers to, or nil. Files are compared by content. If
+--- several have that content, one with a matching name is preferred.
 local function file_of(adapter, source)
     local files = adapter.session:files()
     if (source.sourceReference or 0) > 0 then return files[source.sourceReference] end
@@ -221,7 +224,7 @@ function handlers.source(adapter, arguments)
     return { content = adapter.session:source(file), mimeType = "text/x-lua" }
 end
 
---- Returns the number with which the editor can request the members that a query lists.
+--- Registers a query that lists variables, and returns the `variablesReference` with which the editor can request them.
 local function reference_to(adapter, query)
     table.insert(adapter.references, query)
     return #adapter.references

@@ -19,7 +19,7 @@ local function list_of(requests)
     return table.concat(parts, ", ") .. (#requests > LISTED_MAX and ", ..." or "")
 end
 
---- Completes a target with the policy and the plugins that are active in its replay.
+--- Adds the source files and a description of the active policy and plugins to a debug target, and returns the target.
 ---@return DebugTarget
 local function with_policy(target)
     local version, bundle, plugins, problem = target.owner:policy()
@@ -44,7 +44,7 @@ local function doubts_about(request, is_known_user, node_version)
     return doubts
 end
 
---- Rebuilds the state that a request saw, and returns the request as a target.
+--- Rebuilds the state that a recorded request originally saw, and returns a debug target that replays the request.
 ---@param downloaded ReplayWindow
 ---@param wanted RecordedRequest
 ---@return DebugTarget
@@ -72,7 +72,8 @@ local function recorded_target(downloaded, wanted)
     return with_policy(target)
 end
 
---- Returns the request with an ID such as "812.3" or "812.r1", or the only request of a log entry such as "812".
+--- Returns a debug target for the recorded request with an ID such as "812.3" or "812.r1", or for the only request of a
+--- log entry such as "812".
 ---@param id string
 ---@return DebugTarget
 function M.request(id)
@@ -102,7 +103,7 @@ local function contains(list, value)
     return false
 end
 
---- Returns the request that created an order.
+--- Returns a debug target for the recorded request that created an order.
 ---@param order string
 ---@return DebugTarget
 function M.order(order)
@@ -123,7 +124,7 @@ function M.order(order)
     return target
 end
 
---- Returns a command that runs on a copy of the current state.
+--- Returns a debug target that runs a new command on a copy of the current state.
 ---@param words string[]
 ---@param name? string The user who sends it. The default is the user who is logged in.
 ---@return DebugTarget

@@ -40,13 +40,15 @@ local OPTIONS = {
 
 local function is_request_id(word) return word:find "^%d+%.r?%d+$" or word:find "^%d+$" and #word ~= 13 end
 
---- Returns true if a word names specs. A file that happens to have a command's name does not.
+--- Returns true if an argument is the path of a folder or a .lua file. Other files do not count, because one may happen
+--- to have the name of a command.
 local function is_spec_path(word)
     local path = native.absolute_path(word)
     return path and (native.absolute_path(path .. "/.") or path:find "%.lua$") and true or false
 end
 
---- Returns the options, with the other arguments as their list. A command to debug keeps the options after its name.
+--- Parses the command line into a table with the options by name and the other arguments by position. Options that
+--- follow the name of a command to debug are kept as that command's arguments.
 local function parse(verb, arguments)
     local options, at = {}, 1
     while arguments[at] do
@@ -103,7 +105,8 @@ local function open(options, debug_session)
     end
 end
 
---- Splits a command line that was given as one argument, such as "book 1 ann A1", into the options' list.
+--- If the only positional argument is a whole command line, such as "book 1 ann A1", splits it into words in place.
+--- Returns `options`.
 local function split_command(options)
     if not options[2] and options[1]:find "%s" and not is_spec_path(options[1]) then
         local ok, list = pcall(words.split, options[1])
@@ -123,7 +126,7 @@ local function launch(arguments, debug_session)
         builtins = arguments.builtins, command = arguments.command }, debug_session)
 end
 
---- Runs a verb, and returns the exit status.
+--- Runs `usher policy debug` or `usher policy requests`, as `verb` says, and returns the exit status.
 local function run(verb, ...)
     if ... == "--help" or ... == "-h" then
         io.stdout:write(USAGE[verb])

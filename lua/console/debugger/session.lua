@@ -112,7 +112,7 @@ end
 ---@return integer?
 function Session:decision()
     local outcome = self.outcome
-    if outcome.code == "TAKEN" and not outcome.rule then return nil end -- The rules only judged other seats to suggest.
+    if outcome.code == "TAKEN" and not outcome.rule then return nil end -- The rules ran only to find alternative seats.
     return outcome.code and self.trace.steps[self.trace.decided] and self.trace.decided or nil
 end
 
@@ -217,7 +217,8 @@ function Session:remove_breakpoints(matches)
     return before - #self.breakpoints
 end
 
---- Returns the breakpoint that stops at a step, or nil. A condition that fails stops too, and its error is returned.
+--- Returns the breakpoint that is hit at a step, or nil. A breakpoint whose condition raises an error is also hit, and
+--- the error message is the second result.
 local function breakpoint_at(session, position)
     local file, line = session:location(position)
     for _, breakpoint in ipairs(session.breakpoints) do
@@ -235,7 +236,8 @@ end
 local function always() return true end
 local function never() return false end
 local function is_not_deeper(step, from) return step[3] <= from[3] end
---- The engine calls one rule after another at the same depth, so a new function there also ends the current one.
+--- Returns whether the function of the trace step `from` has returned by `step`. The engine calls one rule after
+--- another at the same stack depth, so the start of a new function at that depth also counts.
 local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
 
 --- For each motion, its direction and the test for the step at which it ends.

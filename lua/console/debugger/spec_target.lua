@@ -90,8 +90,8 @@ local function describe(failure, chosen)
     return lines
 end
 
---- Calls `debug_target` with a request of the first failing test. It must not return, because the specs are still in
---- progress then. This function raises an error if there is no such request.
+--- Calls `debug_target` with a request of the first failing test, or raises an error if there is no such request.
+--- `debug_target` must not return, because it is called while the specs are running.
 ---@param options { path: string, is_folder: boolean, filter?: string, number?: integer }
 ---@param debug_target fun(target: DebugTarget)
 function M.run(options, debug_target)

@@ -51,7 +51,7 @@ local function show_position(session)
     show_source(session, file, line, 0)
 end
 
---- Returns the file and line of the selected frame. After the last step, it returns that step's.
+--- Returns the file and line of the selected stack frame. If the request has ended, it returns the last line that ran.
 local function selected_location(prompt)
     local session = prompt.session
     if prompt.frame == 1 then return session:location(math.min(session.position, #session.trace.steps)) end
@@ -152,7 +152,7 @@ function commands.list(prompt, rest)
     show_source(prompt.session, file, line, LIST_RADIUS)
 end
 
---- Moves through the request, and prints what it printed on the way and where it stopped.
+--- Performs a stepping command, and then shows the request's output from those steps and the new position.
 local function move(prompt, motion)
     local session = prompt.session
     local from = session.position

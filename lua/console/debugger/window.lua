@@ -5,7 +5,8 @@ local text = require "console.debugger.text"
 
 local M = {}
 
---- Runs a command on the cluster, and returns its decoded response and any downloaded bytes. It raises the error.
+--- Runs a command on the cluster, and returns its decoded response and any downloaded bytes. It raises an error if the
+--- command fails.
 ---@return table, string
 function M.call(...)
     local words = { ... }
@@ -28,7 +29,8 @@ end
 local Window = {}
 Window.__index = Window
 
---- Downloads the requests from log entry `first` up to `last`, and some before them. By default, it gets all.
+--- Downloads the requests from log entry `first` up to `last`, and any earlier ones back to the preceding snapshot. By
+--- default, it downloads the whole replay window.
 ---@param first? integer
 ---@param last? integer
 ---@return ReplayWindow
@@ -81,8 +83,9 @@ local function find_api_key(replay, user_name)
     end
 end
 
---- Returns a function that gives the user with a name. The log stores only names, so the profile's users have today's
---- permissions. API keys are those of the replay's state. The second result is false if there is no such user.
+--- Returns a function that looks up a user by name for a replay. The log stores only names, so users from the profile
+--- get their current permissions, while API keys are read from the replayed state. The function's second result is
+--- false if there is no such user.
 ---@param replay Replay
 ---@return fun(name: string): table, boolean
 function M.users(replay)

@@ -18,7 +18,8 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     if (c->o.replay_bytes != 0) {
         return c->o.replay_bytes;
     }
-    /* An operator who has limited the log gets no more of it than compaction keeps anyway. */
+    /* If the operator has set snapshot_bytes, keep no more of the log than compaction keeps
+     * anyway. */
     return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
@@ -29,7 +30,8 @@ static bool log_follows(const struct cluster *c, struct snapshot_id id)
     return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
 }
 
-/* Returns the lowest index after which the log up to `last` fits into the window's size limit. */
+/* Returns the lowest log index such that the entries after it, up to `last`, fit into the size
+ * limit of the replay window. */
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
@@ -42,7 +44,7 @@ static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
     return last;
 }
 
-/* Returns whether every request up to log entry `index` is older than the window. */
+/* Returns whether every request up to log entry `index` is older than the replay window. */
 static bool precedes_window(const struct cluster *c, uint64_t index)
 {
     for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {

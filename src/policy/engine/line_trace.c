@@ -101,8 +101,8 @@ static int run_query(lua_State *L)
     return 1;
 }
 
-/* Answers the query and aborts the request. Hooks are off inside a hook, so the query runs in a
- * coroutine of its own, where the budget ends an endless expression. */
+/* Answers the debugger's query and aborts the request. Lua disables hooks while a hook runs, so the
+ * query runs in its own coroutine, where the instruction limit can still stop an endless loop. */
 static void stop_request(struct line_trace *t, lua_State *L)
 {
     struct sandbox *sb = &t->p->sb;
@@ -153,8 +153,9 @@ static unsigned visible_depth(const struct line_trace *t, lua_State *L)
     return depth;
 }
 
-/* Notes that a function begins. After a rejection, the engine runs the rules again to find other
- * seats, so the call that starts that search marks the step that decided the request. */
+/* Records in the trace that a function was called. After a rejection, the engine runs the rules
+ * again to find alternative seats. When that search starts, the last step so far is recorded as the
+ * one that decided the request. */
 static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
 {
     (void)lua_getinfo(L, "f", frame);

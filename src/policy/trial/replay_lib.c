@@ -40,7 +40,8 @@ static struct span optional_span(lua_State *L, int index)
     return s;
 }
 
-/* Returns the replay that is argument 1, and raises an error unless it has a state. */
+/* Returns the replay that is argument 1. Raises an error if it was opened without a snapshot, and
+ * so can only list requests. */
 static struct request_replay *check_state(lua_State *L)
 {
     struct request_replay *r = luaL_checkudata(L, 1, REPLAY_TYPE);
@@ -76,7 +77,8 @@ static int load_store(struct span snapshot, struct store **out, struct error *e)
     return store_load_end(loader, out, e);
 }
 
-/* Implements replay(log, rejections [, snapshot [, zone]]). */
+/* Implements replay(log, rejections [, snapshot [, zone]]), which returns an iterator over recorded
+ * requests. With a snapshot, the iterator also rebuilds the state that each request saw. */
 static int new_replay(lua_State *L)
 {
     struct error e = { 0 };
@@ -167,7 +169,8 @@ static void push_request(lua_State *L, struct request_replay *r)
     lua_setfield(L, -2, "orders");
 }
 
-/* Implements replay:next(). */
+/* Implements replay:next(), which returns the next recorded request, or nothing at the end. It
+ * skips internal work that has no command. */
 static int replay_next(lua_State *L)
 {
     struct request_replay *r = luaL_checkudata(L, 1, REPLAY_TYPE);
@@ -183,7 +186,8 @@ static int replay_next(lua_State *L)
     return e.code != 0 ? luaL_error(L, "%s", e.message) : 0;
 }
 
-/* Makes the VM give new orders the IDs that they originally got. It uses the last ID first. */
+/* Presets the IDs of the orders that the current request creates, so that the replay produces the
+ * original IDs. They are stored in reverse, because the VM uses the last ID first. */
 static void preset_order_ids(struct request_replay *r)
 {
     struct pregenerated_ids *preset = &r->copy.policy->pregenerated;
@@ -225,7 +229,8 @@ static bool evaluate_request(struct request_replay *r, const struct policy_user 
            was.money == now.money && was.hold_ms == now.hold_ms;
 }
 
-/* Implements replay:run(user). */
+/* Implements replay:run(user), which evaluates the current request again. Returns whether the
+ * decision is the recorded one, followed by the response. */
 static int replay_run(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -234,7 +239,8 @@ static int replay_run(lua_State *L)
     return 1 + house_push_response(L, &r->copy.response);
 }
 
-/* Implements replay:run_new(words, user, now_ms). */
+/* Implements replay:run_new(words, user, now_ms), which runs a new command on the replayed state
+ * and returns its response. */
 static int replay_run_new(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -245,7 +251,8 @@ static int replay_run_new(lua_State *L)
     return house_push_response(L, &r->copy.response);
 }
 
-/* Implements replay:policy(). */
+/* Implements replay:policy(), which returns the active policy's version and bundle, the plugins,
+ * and any error from loading the policy. */
 static int replay_policy(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -268,7 +275,8 @@ static bool append_value(void *arg, const struct kv *kv)
     return true;
 }
 
-/* Implements replay:values(prefix). */
+/* Implements replay:values(prefix), which lists the stored values whose keys start with
+ * `prefix`. */
 static int replay_values(lua_State *L)
 {
     const struct request_replay *r = check_state(L);
@@ -278,7 +286,7 @@ static int replay_values(lua_State *L)
     return 1;
 }
 
-/* Implements files(bundle). */
+/* Implements files(bundle), which returns the text of each file in a policy bundle, by name. */
 static int bundle_files(lua_State *L)
 {
     struct span bundle = optional_span(L, 1), name, text;
@@ -295,7 +303,8 @@ static int bundle_files(lua_State *L)
 
 /* ---- Traces ---- */
 
-/* Implements trace(owner, builtins [, stop, query]). */
+/* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request. `owner`
+ * is a replay or a spec's VM. */
 static int new_trace(lua_State *L)
 {
     bool of_replay = luaL_testudata(L, 1, REPLAY_TYPE) != NULL;
@@ -321,7 +330,7 @@ static int free_trace(lua_State *L)
     return 0;
 }
 
-/* Implements trace:finish(). */
+/* Implements trace:finish(), which stops tracing and returns the trace as JSON. */
 static int trace_finish(lua_State *L)
 {
     struct line_trace **box = luaL_checkudata(L, 1, TRACE_TYPE);

@@ -1,7 +1,8 @@
 /* Merges the log's transactions with the recorded rejections, and applies the recorded effects.
  *
- * A rejection counts as rebuilt only if the state's digest equals the recorded one. Before each
- * entry, the digest must equal the one that the entry expects. */
+ * The state that a rejected request saw counts as rebuilt only if the store's digest equals the one
+ * recorded with the rejection. Before each log entry, the digest must equal the one that the entry
+ * expects. */
 #include "policy/trial/request_log.h"
 
 #include <stdlib.h>
@@ -23,7 +24,7 @@ struct request_log {
     struct buf rejections;        /* An array of struct rejection_record, in their order. */
     size_t next_rejection;        /* The position in that array. */
     uint64_t rejection_index;     /* The log index of the last rejection that was returned. */
-    uint32_t rejections_at_index; /* The number of those with that index. */
+    uint32_t rejections_at_index; /* How many returned rejections had that index. */
     struct buf scratch;
 };
 
@@ -87,7 +88,8 @@ static const struct rejection_record *due_rejection(const struct request_log *lo
     return due ? r : NULL;
 }
 
-/* Describes a rejection in `out`. Between two entries, it opens a group for the rejection. */
+/* Fills `out` with a recorded rejection. If it happened between two log entries, this opens a
+ * temporary transaction group in the store, in which the caller can evaluate the request. */
 static void yield_rejection(struct request_log *log, const struct rejection_record *r,
                             struct recorded_request *out)
 {
@@ -131,7 +133,8 @@ static int read_entry(struct request_log *log, struct error *e)
     return 0;
 }
 
-/* Opens the group of the entry whose header was read. */
+/* Checks that the store has the state that the next log entry expects, and opens a transaction
+ * group for that entry. Returns 0 or ERR_CORRUPT. */
 static int begin_entry(struct request_log *log, struct error *e)
 {
     if (log->o.store != NULL) {
@@ -159,7 +162,7 @@ static int end_entry(struct request_log *log, struct error *e)
     return read_entry(log, e);
 }
 
-/* Describes the open entry's next transaction in `out`. */
+/* Reads the next transaction of the current log entry into `out`. */
 static int yield_transaction(struct request_log *log, struct recorded_request *out, struct error *e)
 {
     struct entry_tx tx;
@@ -204,7 +207,7 @@ static int apply_effects(struct request_log *log, struct error *e)
     return rc;
 }
 
-/* Undoes and discards the open group, if there is one. */
+/* Undoes and discards the store's open transaction group, if there is one. */
 static void cancel_group(struct request_log *log)
 {
     if (log->group != NO_GROUP && log->o.store != NULL) {

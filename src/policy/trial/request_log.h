@@ -11,9 +11,10 @@
 /* One recorded request. Its spans point into the data that request_log_open() received. */
 struct recorded_request {
     uint64_t index, time_ms;
-    bool logged;     /* It is a transaction of log entry `index`, not a rejection from a file. */
-    uint32_t number; /* Counts from 1 among the logged or the other requests with this index. */
-    int code;        /* 0 if the request was accepted. */
+    bool logged; /* It is a transaction of log entry `index`, not a rejection from a file. */
+    /* The request's position, from 1, among those with the same `index` and `logged`. */
+    uint32_t number;
+    int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
     struct span user, argv, effects;
     bool rebuilt; /* The store is now in the state that the request saw, with an open group. */
@@ -22,9 +23,10 @@ struct recorded_request {
 struct request_log_options {
     /* The state to start from, to which the entries are applied. If NULL, no state is rebuilt. */
     struct store *store;
-    /* A sequence of varint index and length-prefixed entry. Those that `store` has are skipped. */
+    /* The log entries, each as a varint index and length-prefixed bytes. Entries that `store` has
+     * already applied are skipped. */
     struct span entries;
-    struct span rejections; /* Records in any order. */
+    struct span rejections; /* The recorded rejections, in any order. */
     /* Called after an entry has been applied, unless it is NULL. This is when a leader would load a
      * new policy or new plugins. */
     void (*entry_applied)(void *arg);
@@ -33,7 +35,8 @@ struct request_log_options {
 
 struct request_log;
 
-/* Returns NULL if memory runs out. The store and the data must outlive the iterator. */
+/* Creates an iterator, or returns NULL if memory runs out. The store and the data must outlive the
+ * iterator. */
 struct request_log *request_log_open(const struct request_log_options *o);
 /* Moves to the next request and returns true. The caller may evaluate it, but must undo its
  * effects. Returns false at the end, or with ERR_CORRUPT in `e` if the log does not match the

@@ -19,8 +19,9 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Continuation that returns the await's bytes and its number, or nil, message, code, hint. The
- * await stays with the task until the string exists, so an error cannot leak it. */
+/* Continues a task after it has waited. Returns the received bytes and a number, or nil, message,
+ * code and hint. The task keeps its `await` until the Lua string exists, so that an error cannot
+ * leak it. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -106,7 +107,8 @@ static void on_part(void *arg, struct span bytes, const struct error *e)
     await_ready(a);
 }
 
-/* Implements a call of the object that replay.snapshot() returns. */
+/* Reads the next part of a snapshot. This is the __call metamethod of the reader that
+ * replay.snapshot() returns. */
 static int read_part(lua_State *L)
 {
     struct replay_reader *reader = *(struct replay_reader **)luaL_checkudata(L, 1, READER_TYPE);

@@ -53,7 +53,8 @@ static void on_frame(void *arg, struct span kind, struct span text, struct span 
     }
 }
 
-/* Implements call(words). */
+/* Implements call(words), which runs a command on the cluster. Returns the JSON response and any
+ * downloaded bytes, or nil, code, message and hint. */
 static int call(lua_State *L)
 {
     struct debugger *d = debugger_of(L);
@@ -114,7 +115,8 @@ static void run_child(lua_State *L)
     _exit(EXIT_FAILED);
 }
 
-/* Implements in_child(f). */
+/* Implements in_child(f), which calls `f` in a forked process and waits for it. Returns the text
+ * that `f` passes to reply(), or nothing if the child fails or does not reply. */
 static int in_child(lua_State *L)
 {
     struct debugger *d = debugger_of(L);
@@ -148,7 +150,8 @@ static int in_child(lua_State *L)
 
 /* ---- Input and output ---- */
 
-/* Implements read_line(prompt). */
+/* Implements read_line(prompt), which reads a line with line editing and history. Returns nothing
+ * at the end of the input. */
 static int read_line(lua_State *L)
 {
     struct debugger *d = debugger_of(L);
@@ -173,7 +176,8 @@ static int close_output(lua_State *L)
     return luaL_fileresult(L, fclose(stream->f) == 0, NULL);
 }
 
-/* Implements take_output(). */
+/* Implements take_output(), which returns a Lua file for the original standard output. Anything
+ * else that is printed afterwards goes to standard error. */
 static int take_output(lua_State *L)
 {
     luaL_Stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);
@@ -188,7 +192,8 @@ static int take_output(lua_State *L)
     return 1;
 }
 
-/* Implements print_table(rows, columns). */
+/* Implements print_table(rows, columns), which prints JSON rows in the user's output format.
+ * Returns a message and a hint if that format is invalid. */
 static int print_table(lua_State *L)
 {
     struct span rows = span_of(luaL_checkstring(L, 1)), columns = span_of(luaL_checkstring(L, 2));
@@ -204,7 +209,8 @@ static int print_table(lua_State *L)
     return 0;
 }
 
-/* Implements absolute_path(path). */
+/* Implements absolute_path(path), which returns the resolved path, or nil if there is no such
+ * file. */
 static int absolute_path(lua_State *L)
 {
     char path[PATH_MAX];

@@ -178,7 +178,8 @@ static int write_editor_files(lua_State *L)
     return 0;
 }
 
-/* Writes the types for a kind of folder, such as "policy", into an existing folder. */
+/* Writes the Lua type annotations for editors into an existing folder. `kind` is "policy", "plugin"
+ * or "script". */
 static int write_types(const char *kind, const char *folder, struct error *e)
 {
     struct stat s;
