@@ -5,7 +5,8 @@ local PAGE_DEFAULT = 30
 
 local function title_of(event) return tostring(event.attributes.title or event.attributes.name or "") end
 
---- Returns whether `event` is another date of `other`: one of the same production, or else one with the same title.
+--- Returns whether `event` is another performance of the same show as `other`. They must belong to the same production
+--- or, if neither has a production, have the same title.
 local function is_other_date(event, other)
     local production = other.attributes.production
     return event ~= other and event.attributes.production == production

@@ -4,8 +4,8 @@ local helpers = require "engine.order_helpers"
 -- Returns the module engine.counter. It is loaded on use, because a copy of this file must load on older nodes.
 local function counter() return require "engine.counter" end
 
---- Books the request's seats. Hooks such as the mail plugin's read the email address when an order is booked, so an
---- order that has one starts as a hold.
+--- Books the request's seats with the given contact details. An order with an email address is first held and then
+--- confirmed, so that the address is already stored when hooks such as the mail plugin's see the booking.
 local function book(tx, req, contact)
     local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
     local options = { customer = req.customer, seats = req.seats }
@@ -51,8 +51,8 @@ local function metadata_of(order)
     return type(metadata) == "table" and metadata or {}
 end
 
---- Implements `set-contact`. The shop and many programs also keep the details in the metadata, so those are corrected
---- too. Otherwise the old ones would remain in responses and searches.
+--- Implements `set-contact`, which corrects an order's contact details. The shop and many clients also keep the details
+--- in the order's metadata, so it corrects those too. Otherwise the old details would remain in responses and searches.
 local function set_contact(tx, req)
     local order = req.order
     if not (req.name or req.email or req.phone or req.language) then

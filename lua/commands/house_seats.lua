@@ -5,7 +5,8 @@ local function house_seats() return require "engine.house_seats" end
 
 local LEVEL_WITH_HOUSE_SEATS = 3
 
---- Returns the events that a request covers: all dates of the event's production, or else the event itself.
+--- Returns the events that a request applies to: all dates of the event's production, or only the event itself if it
+--- has no production or `--one-date` is given.
 local function run_of(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
@@ -24,7 +25,8 @@ local function labels_of(req)
     return labels
 end
 
---- Implements `keep-house-seats`, which blocks seats at every date whose release time is still ahead.
+--- Implements `keep-house-seats`, which blocks seats until a set time before each performance. It skips performances
+--- for which that time has passed.
 local function keep(tx, req)
     if tx.feature_level < LEVEL_WITH_HOUSE_SEATS then
         deny { code = "CONFLICT", message = "house seats cannot be used while a node runs an older version" }

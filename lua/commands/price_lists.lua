@@ -18,7 +18,8 @@ local function need_list(tx, id)
     return list
 end
 
---- Returns the terms of a list's promotion codes by name. It omits a code that was removed or replaced on its own.
+--- Returns the definitions of a price list's promotion codes, by name. It omits a code that has since been removed or
+--- replaced by another command.
 local function codes_of(tx, id, list)
     local out = {}
     for _, name in ipairs(list and list.codes or {}) do
@@ -61,7 +62,8 @@ local function warnings_for(tx, list, chart_ids)
     return out
 end
 
---- Returns a list of the chart that the request names with --chart, which may be none.
+--- Returns a list that contains the chart ID from --chart, or an empty list without that option. Rejects the request if
+--- the chart does not exist.
 local function requested_charts(tx, req)
     if req.chart and not tx:chart(req.chart) then
         deny { code = "NOTFOUND", message = ("there is no chart '%s'"):format(req.chart) }
@@ -81,7 +83,8 @@ local function show_list(tx, req)
         productions = productions, warnings = warnings_for(tx, list, charts) }
 end
 
---- Stores the promotion codes of a list, and deletes those of its `previous` ones that it no longer has.
+--- Stores the promotion codes of a price list, whose definitions are in `specs`. It deletes the codes in `previous`
+--- that the list no longer has.
 local function replace_codes(tx, id, list, specs, previous)
     for name in pairs(previous) do
         if not specs[name] then code_data().remove(tx, name) end
@@ -102,7 +105,8 @@ local function replace_codes(tx, id, list, specs, previous)
     end
 end
 
---- Summarizes a list for the audit trail, with one text for each price, fee, tax and code. Codes are shortened.
+--- Summarizes a price list for the audit trail, with one text for each price, fee, tax and promotion code. Codes appear
+--- by number, so that the trail does not reveal them.
 local function summary_of(list, codes)
     if not list then return {} end
     local definition, out = format().describe(list, codes), { currency = list.currency }
@@ -128,7 +132,7 @@ local function changes_between(before, after)
     return out
 end
 
---- Rejects a change of currency while a production is sold in the previous one.
+--- Rejects the request if a production uses the price list `id` and is sold in a currency other than `currency`.
 local function check_currency(tx, id, currency)
     for _, production in ipairs(productions_using(tx, id)) do
         if production.currency ~= currency then
@@ -192,7 +196,8 @@ end
 
 -- ---- Preview ----------------------------------------------------------------------
 
---- Returns the charges of an order under a list, in the engine's form. `code` names one of the list's `specs`.
+--- Returns the discount, fees and taxes that a price list applies to an order, as charges.read returns them. `code` is
+--- an optional promotion code, and `specs` has the definitions of the list's codes.
 local function preview_charges(list, specs, code)
     local code_uses, uses = require "engine.code_uses", {}
     if code then

@@ -17,7 +17,8 @@ local function reject(code, message, hint) deny { code = code, message = message
 
 -- ---- Reading the options ----------------------------------------------------------
 
---- Returns text without surrounding spaces. Rejects it if it is too long, or matches the pattern `forbidden`.
+--- Returns the value of a text option without surrounding spaces. Rejects the request if the text is too long or
+--- matches the pattern `forbidden`.
 local function checked_text(option, text, characters_max, forbidden)
     if (utf8.len(text) or math.huge) > characters_max or text:find(forbidden) then
         reject("BADARG", ("--%s must be text of up to %d characters, without control characters"):format(option,
@@ -27,7 +28,8 @@ local function checked_text(option, text, characters_max, forbidden)
     return first and text:match("^.*%S", first) or ""
 end
 
---- Returns a number of minutes, or nil for 0.
+--- Validates an option that is a number of minutes, and returns its value. It returns nil for 0, which removes the
+--- setting.
 local function checked_minutes(option, minutes)
     if minutes < 0 or minutes > MINUTES_MAX then
         reject("BADARG", ("--%s must be from 0 to %d minutes"):format(option, MINUTES_MAX))
@@ -35,7 +37,7 @@ local function checked_minutes(option, minutes)
     return minutes > 0 and minutes or nil
 end
 
---- Copies the options that describe the show and its venue to the production.
+--- Validates the request's title, chart, currency, time zone, price list and duration, and sets them in `production`.
 local function read_details(req, production)
     production.title = req.title and checked_text("title", req.title, TITLE_CHARACTERS_MAX, "%c") or production.title
     production.chart = req.chart or production.chart
@@ -56,7 +58,8 @@ local function read_details(req, production)
     if not known then reject("BADARG", "--zone: " .. message, hint) end
 end
 
---- Copies the options that schedule the online sale to the production. An empty value removes a setting.
+--- Validates the options that schedule the online sale, and sets them in `production`. An empty value removes a
+--- setting.
 local function read_sale_dates(req, production)
     for option, text in pairs { on_sale = req.on_sale, presale = req.presale } do
         production[option .. "_at"] = text ~= ""
@@ -75,7 +78,8 @@ local function read_sale_dates(req, production)
     end
 end
 
---- Applies the request's options to the production, and stores its text and picture.
+--- Applies the request's options to `production`, and stores its description and picture. The caller must save the
+--- production itself.
 local function read_options(tx, req, production)
     read_details(req, production)
     read_sale_dates(req, production)
@@ -91,7 +95,8 @@ end
 
 -- ---- Adding and changing a production ---------------------------------------------
 
---- Returns a new draft with the settings of the production `source`, or with the defaults if that is nil.
+--- Returns a new draft production, which is not stored yet. It copies the settings of the production `source`, or has
+--- the defaults if `source` is nil.
 local function new_draft(id, source)
     source = source or { zone = time_zone.venue(), price_list = id }
     return { id = id, status = "draft", dates_added = 0, title = source.title, chart = source.chart,
@@ -99,7 +104,7 @@ local function new_draft(id, source)
         online_until = source.online_until }
 end
 
---- Implements `add-production`, which creates a draft, optionally as a copy.
+--- Implements `add-production`, which creates a draft production, optionally as a copy of another one.
 local function add_production(tx, req)
     if #req.id > ID_BYTES_MAX or not req.id:find "^[A-Za-z0-9][A-Za-z0-9_-]*$" then
         reject("BADARG", ("a production's ID has up to %d ASCII letters, digits, - and _"):format(ID_BYTES_MAX))
@@ -148,7 +153,7 @@ local function check_change(tx, before, production, events)
     end
 end
 
---- Gives a date another seating chart. Rejects the request if a blocked seat would be lost.
+--- Changes the seating chart of an event. Rejects the request if the new chart lacks a seat that is blocked.
 local function change_chart(tx, event, chart)
     local changes = event.chart ~= chart and tx:event_rechart(event, chart)
     if changes and changes.lost[1] then
@@ -157,7 +162,8 @@ local function change_chart(tx, event, chart)
     end
 end
 
---- Passes the changes of a production on to one of its dates. A new zone keeps the date's local time.
+--- Applies a production's changed settings to one of its events. `before` is the production before the change. If the
+--- time zone changes, the event keeps its local start time.
 local function update_date(tx, event, before, production)
     local attributes, changes = event.attributes, {}
     local unchanged = json.encode(attributes)
@@ -182,7 +188,8 @@ end
 local AUDITED = { "title", "status", "chart", "currency", "zone", "price_list", "duration", "on_sale_at", "presale_at",
     "online_until" }
 
---- Records what has changed in the audit trail, without the values of the text, the picture and the secret code.
+--- Adds an entry to the audit trail that lists the production's changed settings. For the description, the picture and
+--- the presale code, the entry says only that they changed.
 local function record_changes(tx, before, production, has_new_text)
     local details = { text = has_new_text or nil, picture = production.picture ~= before.picture or nil,
         presale_code = production.presale_code ~= before.presale_code or nil }
@@ -207,7 +214,7 @@ local function set_production(tx, req)
     return programme.describe(tx, production)
 end
 
---- Implements `remove-production`, which deletes a production that has sold nothing, with its dates.
+--- Implements `remove-production`, which deletes a production and its events, unless one of the events has orders.
 local function remove_production(tx, req)
     local production, events = programme.need(tx, req.id), productions.events(tx, req.id)
     need_no_orders(tx, events, "call it off with cancel-production")
@@ -226,7 +233,8 @@ end
 
 -- ---- Dates ------------------------------------------------------------------------
 
---- Creates the event for one new date, under the next ID that is not in use.
+--- Creates the event for a new date of a production, with the next unused ID. It increases `dates_added`, so the caller
+--- must save the production.
 local function create_date(tx, production, start)
     local id
     repeat
@@ -280,11 +288,12 @@ local function repeat_add_dates(tx, req)
     return added_dates(tx, production.id, events)
 end
 
+--- Rebuilds the response of `add-production` or `set-production` for a repeated request.
 local function describe_again(tx, req) return programme.describe(tx, programme.need(tx, req.id)) end
 
 local ID = { "id", "string", help = "the production's ID" }
 
---- Returns the options that `add-production` and `set-production` share, followed by `last`.
+--- Returns the option definitions that `add-production` and `set-production` share, followed by the definition `last`.
 local function options_and(last)
     return {
         { "title", "string", help = "the title, up to 200 characters" },

@@ -1,4 +1,4 @@
---- The commands that show what is on: programme, productions and production.
+--- The commands that list upcoming performances and productions: programme, productions and production.
 local calendar = require "engine.calendar"
 local date_patterns = require "engine.date_patterns"
 local pictures = require "engine.pictures"
@@ -53,7 +53,8 @@ local function each_event(tx, filter)
     end
 end
 
---- Iterates over the dates of one production like each_event.
+--- Iterates over `events`, which are the sorted dates of one production. It starts after the event `filter.after`, and
+--- skips events that have ended by the time `filter.ends_after`.
 local function each_date(events, filter)
     local at = 0
     for i, event in ipairs(events) do
@@ -67,7 +68,9 @@ local function each_date(events, filter)
     end
 end
 
---- Returns the months in which the iterators from `iterate(filter)` have listed events, as text such as "2027-03".
+--- Returns the months that have events in the programme, as text such as "2027-03". `iterate(filter)` returns an
+--- iterator over the events. If `can_seek` is true, the filter's `from` is supported, so the rest of a month can be
+--- skipped.
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()

@@ -21,8 +21,8 @@ local function details_of(order)
     return details
 end
 
---- Returns whether two email addresses that one search has found are the same. The search has already compared the
---- two forms of an international domain name, so a label in one form is accepted for a label in the other.
+--- Returns whether two email addresses from the same search are equal. A part of a domain name in Punycode (xn--)
+--- counts as equal to any non-ASCII part, because the search has already compared the decoded names.
 local function is_same_address(a, b)
     local function pattern(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
     local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
@@ -30,8 +30,8 @@ local function is_same_address(a, b)
         or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
 end
 
---- Returns the search results that have the person's email address, or else their phone number and their name. A
---- name alone is not enough, because different people share it.
+--- Searches for orders with the person's email address or, if the person has none, with the same phone number and name.
+--- A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
     local text, found = person.email or person.name and person.phone, {}
     if not text then return found end
