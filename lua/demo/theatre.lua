@@ -60,7 +60,7 @@ local function install_plugins()
     local installed, list = {}, usher.call("usher:plugins", {})
     if not list then return end
     for _, plugin in ipairs(list) do installed[plugin.name] = true end
-    -- The cinema has no currency, so if a policy gives it prices, its buyers can only pay at the door.
+    -- The demo's cinema has no currency, so if a policy gives it prices, its buyers can only pay at the door.
     for _, plugin in ipairs { { "test-pay", "pay_at_door=true" }, { "mail", "venue=The Playhouse" } } do
         if not installed[plugin[1]] then
             must(usher.call("usher:install-plugin", { plugin[1], set = { plugin[2] }, yes = true, author = "demo" }))

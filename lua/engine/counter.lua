@@ -1,5 +1,5 @@
---- What the box office's commands share: contact details that staff enter, the amount that the customer was quoted, and
---- the payment of a price difference.
+--- Helpers for the box office's commands. They validate contact details that staff enter, check the amount that the
+--- customer was quoted, and record the payment of a price difference.
 local contact = require "engine.contact"
 
 local M = {}
@@ -18,8 +18,9 @@ local DETAILS = {
     { "language", contact.is_language, "a language tag such as en or pt-BR" },
 }
 
---- Returns `stored` with the request's options `name`, `email`, `phone` and `language` applied, or nil if no detail
---- remains. An empty option removes a detail, and an invalid one rejects the request.
+--- Merges the request's options `name`, `email`, `phone` and `language` with the contact details `stored`. Returns the
+--- result as a new table, or nil if no detail remains. An empty option removes a detail, and an invalid one rejects the
+--- request.
 ---@param req Request
 ---@param stored? Contact
 ---@return Contact|nil
@@ -49,7 +50,7 @@ function M.check_quote(quoted, due, order)
         hint = "tell the customer the new amount, and try again" }
 end
 
---- Unblocks those of the places that are blocked seats, so that the same transaction can sell them.
+--- Unblocks any blocked seats among `places`, so that the same transaction can sell them.
 ---@param tx Tx
 ---@param places Place[]
 function M.unblock(tx, places)
@@ -60,8 +61,8 @@ function M.unblock(tx, places)
     if #blocked > 0 then tx:unblock(blocked) end
 end
 
---- Records that the customer has paid, or was paid back, the amount by which a change has altered the order's balance.
---- A balance or a refund that was open before the change stays open.
+--- Records the payment or refund of the price difference after an order has changed. A balance or a refund that was
+--- open before the change stays open.
 ---@param tx Tx
 ---@param order Order
 ---@param before { balance: integer, refund_owed: integer } The order's amounts before the change.

@@ -21,7 +21,7 @@ end
 ---@return string
 function M.quote(text) return '"' .. text:gsub('"', '""') .. '"' end
 
---- Removes the apostrophe that keeps a spreadsheet from running a cell as a formula.
+--- Removes the leading apostrophe that prevents a spreadsheet from evaluating a cell as a formula.
 ---@param cell string
 ---@return string
 function M.unprotect(cell) return cell:match "^'(['%s]*[=+@-].*)" or cell end

@@ -12,7 +12,7 @@ local function reject(hint, message, ...)
     policy.deny { code = "BADARG", message = message:format(...), hint = hint }
 end
 
---- Returns the start of a user's text, for an error message.
+--- Returns the first 40 characters of a user's text, to quote in an error message.
 local function excerpt(text) return text:sub(1, (utf8.len(text) and utf8.offset(text, 41) or 41) - 1) end
 
 --- Converts a date with a time of day to milliseconds since 1970. A time that occurs twice when the clocks go back
@@ -50,7 +50,7 @@ local function items_of(values)
     return items
 end
 
---- Returns the number of a weekday, from 1 for Monday, given its English name or at least three letters of that.
+--- Returns the number of a weekday, where 1 is Monday. `text` is its English name, or at least the first three letters.
 local function weekday_number(text)
     for number, name in ipairs(WEEKDAYS) do
         if #text >= 3 and name:sub(1, #text) == text:lower() then return number end

@@ -26,8 +26,9 @@ end
 
 local function save(tx, event, seats) tx:set(PREFIX .. event.id, next(seats) and seats or nil) end
 
---- Makes seats of an event house seats, or changes their release time. Returns the labels of those that it skipped,
---- because they are taken, blocked for another reason, or not in the event's chart.
+--- Blocks seats as house seats, which go on sale shortly before the event, or changes their release time. Returns the
+--- labels of the seats that were skipped because they are taken, blocked for another reason, or not in the event's
+--- chart.
 ---@param tx Tx
 ---@param event Event
 ---@param labels string[]
@@ -49,7 +50,7 @@ function M.keep(tx, event, labels, before_ms)
     return skipped
 end
 
---- Puts on sale those house seats of an event that `is_chosen` selects, and returns their number.
+--- Unblocks the event's house seats for which `is_chosen` returns true, and returns how many it unblocked.
 ---@param tx Tx
 ---@param event Event
 ---@param is_chosen fun(label: string, before_ms: integer): boolean
@@ -64,7 +65,8 @@ function M.release(tx, event, is_chosen)
     return #chosen
 end
 
---- Releases the due house seats of the event that a key belongs to. Returns whether any were due.
+--- Puts one event's house seats on sale if their release time has come. `key` is the event's entry in the key-value
+--- data. Returns true if any seats were due.
 local function release_key(tx, key)
     local event = tx:event(key:sub(#PREFIX + 1))
     if not event then return tx:set(key, nil) end

@@ -11,8 +11,9 @@ local REASON_CHARACTERS_MAX = 200
 --- new table for each one.
 local current = { user = nil, rules = {} }
 
---- Returns true if the current request overrides a rule that has rejected it. The rules that account for codes and for
---- overbooking cannot be overridden, because nothing else would limit those.
+--- Returns true if the current request has --override and may ignore a rule that rejected it, and notes the rule for
+--- the audit trail. The rules for promotion codes and overbooking cannot be overridden, because nothing else would
+--- limit those.
 ---@param tx Tx
 ---@param rule Rule
 ---@return boolean
@@ -23,7 +24,8 @@ function M.skips(tx, rule)
     return true
 end
 
---- Runs a command's function with the override in req.override, and returns its response.
+--- Runs a command's function `run` while rules may be overridden, and returns its response. If rules were skipped for
+--- an order, it records them in the audit trail with the reason from req.override.
 ---@param tx Tx
 ---@param req table
 ---@param run fun(tx: Tx, req: table): any

@@ -15,7 +15,8 @@ local BYTES_MAX = 512 * 1024 -- Every node keeps every picture in memory.
 local SIDE_PIXELS_MAX = 4096 -- A small file can describe a picture that exhausts the memory of a phone.
 local PART_BYTES = 30000 -- This fits in one entry even if JSON escapes every character of its base64 form.
 
---- Returns the unsigned integer in the bytes from `high`, the most significant, to `low`, in either direction.
+--- Reads an unsigned integer from a string. `high` and `low` are the positions of its most and least significant bytes,
+--- so both byte orders work.
 local function number_at(bytes, high, low)
     local number = 0
     for at = high, low, high < low and 1 or -1 do number = number << 8 | bytes:byte(at) end
@@ -67,7 +68,8 @@ local function reject(code, message, hint)
     policy.deny { code = code, message = "--picture: " .. message, hint = hint }
 end
 
---- Returns the media type of a picture, as its content shows it. Rejects other files and large pictures.
+--- Detects a picture's media type from its content. Rejects the request if the file is not a PNG, JPEG or WebP picture,
+--- or is too large.
 local function media_type_of(bytes)
     if #bytes > BYTES_MAX then
         reject("TOOBIG", ("the file is larger than %d KiB"):format(BYTES_MAX // 1024), "scale the picture down")

@@ -51,7 +51,7 @@ local function read_list(path, list, count_max, read)
     return out
 end
 
---- Returns a required line of text without surrounding spaces.
+--- Validates a required single-line text field, and returns it without surrounding spaces.
 local function read_text(path, value, bytes_max)
     local text = type(value) == "string" and #value <= 2 * bytes_max and value:match "^%s*(.-)%s*$" or ""
     if text == "" or #text > bytes_max or text:find "%c" then
@@ -65,7 +65,8 @@ local function read_flag(path, value)
     return value
 end
 
---- Returns an amount in minor units. Numbers are rejected, because the rest of the API reads them as minor units.
+--- Parses an amount that is given as a string such as "12.50", and returns it in minor units. JSON numbers are rejected
+--- as ambiguous, because the rest of the API reads them as minor units.
 local function read_amount(path, value, currency, least)
     if type(value) ~= "string" then
         reject(path, 'must be an amount in quotes, such as "%s"', money.decimal(1250, currency))
@@ -97,7 +98,8 @@ local function read_count(path, value)
     return value
 end
 
---- Returns the amount or the percentage of a fee or a code, and what the amount applies to.
+--- Validates the `amount` or `percent` of a fee or a promotion code. Returns a table with that field and with `per`,
+--- which is "ticket" or "order".
 local function read_amount_or_percent(path, entry, currency, default_per)
     if (entry.amount == nil) == (entry.percent == nil) then reject(path, "needs either an amount or a percent") end
     if entry.per ~= nil and entry.per ~= "ticket" and entry.per ~= "order" then
@@ -109,7 +111,7 @@ local function read_amount_or_percent(path, entry, currency, default_per)
     return { amount = read_amount(path .. ".amount", entry.amount, currency, 1), per = entry.per or default_per }
 end
 
---- Returns a map from categories to prices in minor units.
+--- Validates a price list's table of prices, and returns a map from categories to prices in minor units.
 local function read_prices(path, prices, currency)
     check_object(path, prices)
     local out, categories = {}, {}
@@ -137,7 +139,8 @@ end
 
 local TYPE_FIELDS = { type = true, name = true, staff_only = true, prices = true }
 
---- Returns a ticket type. By default, its ID is derived from its name: "Under 26" becomes "under-26".
+--- Validates a price list's ticket type and returns its stored form. By default, its ID is derived from its name:
+--- "Under 26" becomes "under-26".
 local function read_type(path, entry, currency)
     check_object(path, entry, TYPE_FIELDS)
     local name = read_text(path .. ".name", entry.name or entry.type, NAME_BYTES_MAX)
@@ -153,7 +156,7 @@ end
 
 local FEE_FIELDS = { text = true, amount = true, percent = true, per = true, refundable = true }
 
---- Returns a fee, which is charged per ticket by default.
+--- Validates a price list's fee and returns its stored form. A fixed amount is charged per ticket by default.
 local function read_fee(path, entry, currency)
     check_object(path, entry, FEE_FIELDS)
     local text = read_text(path .. ".text", entry.text, NAME_BYTES_MAX)
@@ -166,7 +169,8 @@ end
 
 local TAX_FIELDS = { text = true, percent = true, included = true }
 
---- Returns a tax. The definition must say whether the prices include it, because that differs between countries.
+--- Validates a price list's tax and returns its stored form. The definition must say whether the prices include the
+--- tax, because that differs between countries.
 local function read_tax(path, entry)
     check_object(path, entry, TAX_FIELDS)
     if entry.included == nil then
@@ -194,7 +198,8 @@ local function read_code(path, entry, currency)
     return { code = name, spec = valid }
 end
 
---- Rejects the request if an entry has the same `key` as an earlier one, or as one that is already in the set `seen`.
+--- Rejects the request if two entries of `list` have the same value for `key`. `seen` is the set of values that are
+--- already in use, and `field` names the field in the error.
 local function check_unique(path, list, key, field, seen)
     for i, entry in ipairs(list) do
         if seen[entry[key]] then reject(("%s[%d].%s"):format(path, i, field), "'%s' is listed twice", entry[key]) end

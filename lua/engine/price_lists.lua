@@ -85,10 +85,11 @@ end
 
 -- ---- The price and charges functions of the ruleset ------------------------------------
 
--- The lists that were read for the most recent ask, by event ID. The state cannot change while an ask is evaluated.
+-- Caches the price lists of the booking request (`ask`) that was evaluated last, by event ID. The state cannot change
+-- during an evaluation.
 local cache = { ask = nil, lists = {} }
 
---- Returns an event's price list. Rejects the request if there is none, so that the event is never sold for nothing.
+--- Returns an event's price list. Rejects the request if there is none, so that tickets are never free by mistake.
 local function list_for_sale(tx, ask, event)
     if cache.ask ~= ask then cache = { ask = ask, lists = {} } end
     local list = cache.lists[event.id] or M.of_event(tx, event)
@@ -114,14 +115,16 @@ local function count_of_type(places, kind)
     return count
 end
 
---- Returns whether the request may have its tickets of a staff-only type. A customer keeps the ones that staff have
---- issued. Offers of the waiting list never get one, because they run during the requests of other users.
+--- Returns whether a booking request may include tickets of the staff-only type `kind`. A customer may keep such
+--- tickets that staff have issued. A waiting-list offer does not count as a staff request, because it runs during the
+--- request of another user.
 local function may_use_staff_type(ask, kind)
     if not ask.waiting and M.is_staff(ask.user) then return true end
     return ask.order ~= nil and count_of_type(ask.all, kind) <= count_of_type(ask.order.seats, kind)
 end
 
---- Returns the price of one place. A guest gets the same rejection for a staff-only type as for an unknown one.
+--- Returns the price of one seat or standing ticket. A guest gets the same rejection for a staff-only type as for an
+--- unknown one.
 ---@param tx Tx
 ---@param ask Ask
 ---@param place Place

@@ -1,4 +1,5 @@
---- Compares the price lists that a policy writes with `rules.price_zones` with the categories of the existing events.
+--- Checks whether the prices that a policy sets with `rules.price_zones` match the seat categories of the existing
+--- events.
 local M = {}
 
 --- Maps each price function that `rules.price_zones` has created to its price list.
@@ -16,8 +17,8 @@ local function names_text(set)
     return table.concat(names, ", ", 1, math.min(#names, NAMES_SHOWN)) .. (#names > NAMES_SHOWN and ", ..." or "")
 end
 
---- Groups the events by the price list that `candidate` gives them. Returns a list of groups, each with the list's
---- `zones` and the set of `categories`, and whether all events were read.
+--- Groups the events by the `rules.price_zones` table that the policy `candidate` uses for them. Each group has that
+--- table as `zones` and the set of its events' `categories`. The second result says whether all events were read.
 local function group_events(tx, candidate)
     local groups, by_zones, count, page = {}, {}, 0, tx:events()
     while page[1] and count < EVENTS_MAX do

@@ -13,10 +13,10 @@ local M = {}
 
 local RECORD, TEXT, DATE = "\1production:", "\1production-text:", "\1production-date:"
 local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1production-latest"
-local TIME_MAX = 999999999999999 -- A production without dates is indexed as ending then.
+local TIME_MAX = 999999999999999 -- The end time under which a production without dates is indexed.
 local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
 
---- The most dates of one production. One transaction must be able to change all of them.
+--- The maximum number of dates in one production. One transaction must be able to change all of them.
 M.DATES_MAX = 500
 
 ---@class Production
@@ -64,8 +64,8 @@ function M.set_text(tx, id, text) tx:set(TEXT .. id, text ~= "" and text or nil)
 ---@return string|nil
 function M.latest(tx) return tx:get(LATEST) end
 
---- Returns the production of which the event is a date, or nil. The attribute alone is not enough, because venues may
---- have used its name for something else.
+--- Returns the production that an event belongs to, or nil. It also checks the stored link, because a venue may have
+--- used the attribute `production` for something else.
 ---@param tx Tx
 ---@param event Event
 ---@return Production|nil
@@ -94,7 +94,7 @@ end
 
 local function index_position(time) return ("%015d:"):format(math.max(0, math.min(time, TIME_MAX))) end
 
---- Adds a production to both indexes if `present` is true, and removes it if that is nil.
+--- Adds a production to both indexes by end time if `present` is true, and removes it from them if `present` is nil.
 local function set_indexed(tx, production, present)
     if not production.ends_at then return end
     tx:set(ENDS .. index_position(production.ends_at) .. production.id, present)
@@ -131,8 +131,9 @@ end
 --- Records that an event is a date of the production if `linked` is true, and removes that record if it is nil.
 function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
 
---- Iterates over the productions that have not ended, the earliest last date first, or with `past` over those that have
---- ended, the latest first. Each step returns the production and a cursor that `after` accepts.
+--- Iterates over the productions that have not ended, sorted by their last date. With `past`, it iterates over the
+--- ended ones instead, the most recent first. Each step returns a production and a cursor that can be passed as
+--- `after`.
 ---@param tx Tx
 ---@param past? boolean
 ---@param after? string
@@ -161,7 +162,8 @@ function M.using_price_list(tx, list_id)
     return found
 end
 
---- Rejects new attributes for a date of a production unless they keep it linked, dated and, for a draft, hidden.
+--- Validates new attributes for an event that belongs to a production. Rejects the request if they change `production`
+--- or `production_draft`, or remove the start time.
 ---@param event Event
 ---@param attributes table
 function M.check_attributes(event, attributes)

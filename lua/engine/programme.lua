@@ -53,7 +53,7 @@ function M.date_describer(tx)
     end
 end
 
---- A production has the state of whichever of its dates comes first in this order.
+--- The ranks of the sale states. A production reports the state of its date with the lowest rank.
 local STATE_RANKS = { on_sale = 1, presale = 2, scheduled = 3, sold_out = 4, closed = 5, cancelled = 6, over = 7,
     draft = 8 }
 

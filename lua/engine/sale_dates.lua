@@ -40,6 +40,7 @@ function M.local_time(event, ms)
     return ("%s (%s)"):format(time_zone.format(zone, ms):sub(1, 16):gsub("T", " "), zone)
 end
 
+--- Returns when the online sale of a production's event opens and closes.
 ---@return SalePeriod
 local function period_of(production, event)
     return { opens_at = production.on_sale_at, presale_at = production.presale_at,
@@ -56,7 +57,8 @@ local function restriction_in(period, now)
     return { state = "scheduled", at = at, presale_at = period.presale_at }
 end
 
---- Returns how the event itself and its production restrict the sale, or nil if they do not.
+--- Returns the state that prevents an event's general online sale, such as "cancelled" or "presale", or nil if there is
+--- none. It considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
     local attributes, closed = event.attributes, event.status ~= "open"

@@ -1,4 +1,5 @@
---- Formats amounts, times and seats in each language of the shop. Every function returns a label.
+--- Formats amounts, times and seats in each language of the shop. Every function returns a label, which is a table of
+--- texts by language code.
 local money = require "usher.money"
 local tickets = require "usher.tickets"
 local time = require "usher.time"
@@ -23,7 +24,7 @@ local LANGUAGES = {
         row = "Rang", seat = "place", seats = "places" },
 }
 
---- Builds a label by calling `format` with the conventions and the code of each language.
+--- Returns a table of texts by language code. It calls `format` with each language's conventions and code.
 local function in_each_language(format)
     local label = {}
     for code, language in pairs(LANGUAGES) do label[code] = format(language, code) end
