@@ -17,7 +17,8 @@ end
 ---@field message? string The error that it raised or returned.
 ---@field code? string The code of that error.
 
---- Runs a script's text in the VM of `owner`. `arguments` becomes its `arg`, and `folder` has its modules.
+--- Runs a client script in the test VM `owner.vm`, and returns its exit status and output. `arguments` becomes the
+--- script's `arg`, and `require` loads modules from `folder`.
 ---@return ScriptRun
 local function run_text(owner, text, arguments, folder)
     local host, vm, lines, exited = owner.host, owner.vm, {}, {}

@@ -1,5 +1,6 @@
---- Holds what a node runs outside transactions, for one test fixture: the plugins' routes, jobs and timers, and the
---- node scripts. Their commands go to the fixture's store, and their HTTP requests and mail go to fakes.
+--- Simulates the scripting part of a node for one test fixture. It runs the node scripts and the plugins' routes, jobs
+--- and timers, which all run outside transactions. Their commands go to the fixture's store, and their HTTP requests
+--- and mail go to fakes.
 local core = require "usher.test.core"
 local script_vm = require "usher.test.script_vm"
 local time_zone = require "engine.time_zone"
@@ -15,7 +16,7 @@ local PLUGIN_ROLE = "plugin" -- The same as in src/policy/plugins/plugin_access.
 local SCRIPT_GLOBALS = "usher print show sleep exit now time date log on every check append on_job http mail require"
 local DAY_MS = 86400000
 
---- The code of one plugin, or of all node scripts.
+--- The script VM and the registered handlers of one plugin, or of all node scripts together.
 ---@class ScriptOwner
 ---@field vm TestVm
 ---@field jobs table<string, function>
@@ -25,11 +26,13 @@ local DAY_MS = 86400000
 ---@field checks table<string, function>
 ---@field instance? PluginInstance
 
+--- The simulated script host of one test fixture, with its fakes and with the requests, mail and log lines that it has
+--- recorded.
 ---@class ScriptSide
----@field house House
----@field plugins table<string, table> The owner of each loaded plugin.
+---@field house House The test fixture.
+---@field plugins table<string, table> The ScriptOwner of each loaded plugin.
 ---@field secrets table<string, table<string, string>> The secrets of each plugin.
----@field hosts table<string, table|function> The fake hosts by the start of their URLs.
+---@field hosts table<string, table|function> The fake HTTP hosts, by URL prefix.
 ---@field fake_commands table<string, function>
 ---@field relay? function The fake mail relay.
 ---@field responses table<string, table> The stored response for each request ID.
@@ -41,7 +44,7 @@ local Side = {}
 Side.__index = Side
 
 --- Returns the object that runs a fixture's plugins and node scripts outside transactions, and creates it on first use.
----@param house House
+---@param house House The test fixture.
 ---@return ScriptSide
 function M.of(house)
     house.script_side = house.script_side or setmetatable({ house = house, plugins = {}, secrets = {}, hosts = {},
@@ -56,8 +59,8 @@ function M.message(problem) return tostring(type(problem) == "table" and problem
 
 -- ---- Commands ----
 
---- Runs a transaction command and returns its response as JSON, or nil, the message, the code and the hint. As on a
---- node, a repeated `--request` ID gets the first response again.
+--- Runs a transaction command on the test fixture's store. Returns the response as JSON, or nil followed by the error's
+--- message, code and hint. As on a node, a repeated `--request` ID gets the first response again.
 function Side:run(user, words)
     local house, request = self.house, nil
     for i, word in ipairs(words) do
@@ -73,14 +76,14 @@ function Side:run(user, words)
     return text
 end
 
---- Decodes a JSON response, or passes on nil and the error values.
+--- Decodes a JSON response. If `text` is nil, it returns nil and the other arguments, which describe the error.
 local function decoded(text, ...)
     if text == nil then return nil, ... end
     return (json.decode(text))
 end
 
---- Returns a wrapper of the script global `usher` that calls the fixture's fake command if there is one, and otherwise
---- the real command.
+--- Wraps the script global `usher`, so that a command for which the test has registered a fake calls that fake. All
+--- other commands run normally. `side` is the fixture's simulated script host.
 local function with_fakes(side, usher)
     local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
     return setmetatable({
@@ -101,7 +104,7 @@ end
 
 -- ---- HTTP and mail ----
 
---- Returns the fake host with the longest prefix of `address`, or nil.
+--- Returns the fake HTTP host whose URL prefix is the longest match for `address`, or nil.
 local function host_for(side, address)
     local found
     for prefix in pairs(side.hosts) do
@@ -158,9 +161,10 @@ function Side:deliver(fields, message, _, _, sender, ...)
     return true
 end
 
--- ---- Owners ----
+-- ---- Loading plugins and node scripts ----
 
---- Returns the function that computes a timer's next run after a given time. `at` is the time of day in ms, or nil.
+--- Returns a function that computes when a timer runs next after a given time. The timer runs every `period` ms, or
+--- daily if `at` gives a time of day in ms in the time zone `zone`.
 local function schedule(period, at, zone)
     if not at then return function(ms) return ms + period end end
     return function(ms)
@@ -174,7 +178,8 @@ local function schedule(period, at, zone)
     end
 end
 
---- Returns the functions of `host` with which a script registers its handlers.
+--- Returns a table with the functions `on_job`, `check`, `on` and `every`, with which a script registers its handlers.
+--- They store the handlers in `owner`, the record of one plugin or of the node scripts.
 local function new_registrar(side, owner)
     local host = {}
     function host.on_job(name, f) owner.jobs[name] = f end
@@ -227,7 +232,8 @@ local function add_commands(owner, commands)
     for _, command in ipairs(commands.name and { commands } or commands) do owner.commands[command.name] = command end
 end
 
---- Loads a plugin as a node does, given its record with the files.
+--- Loads a plugin into a new script VM as a node does, and returns that VM with the plugin's handlers. `record` is the
+--- stored plugin, including its files.
 function Side:load_plugin(record)
     local owner = self:new_owner { name = "plugin:" .. record.name, access = "operator", roles = { PLUGIN_ROLE } }
     local secrets = {}
@@ -243,7 +249,8 @@ function Side:load_plugin(record)
     return owner
 end
 
---- Loads the enabled plugins that have changed since the last call, and forgets the others.
+--- Loads the enabled plugins that are new or have changed since the last call, and drops those that were disabled or
+--- removed.
 function Side:refresh()
     local store, current = self.house.store, {}
     for i, record in ipairs(store:plugins()) do
@@ -269,13 +276,14 @@ function Side:load_script(text, name)
     if type(commands) == "table" then add_commands(self.scripts, commands) end
 end
 
---- Gives a VM the globals of scripts.
+--- Defines the globals that scripts use, such as `usher` and `http`, in a test VM.
 ---@param vm TestVm
 function M.add_script_globals(vm)
     for global in SCRIPT_GLOBALS:gmatch "%S+" do vm.globals[global] = vm.runtime[global] end
 end
 
---- Returns the node scripts, followed by the enabled plugins in the order of their names.
+--- Returns the VM and handlers of the node scripts, followed by those of each enabled plugin in the order of the
+--- plugins' names.
 ---@return ScriptOwner[]
 function Side:owners()
     self:refresh()
@@ -284,7 +292,7 @@ function Side:owners()
     return owners
 end
 
---- Returns the handler for a queue such as "crm/notify", or nil.
+--- Returns the job handler for a queue such as "crm/notify", or nil.
 function Side:job_handler(queue)
     self:refresh()
     local name, job = queue:match "^([^/]*)/(.*)$"
