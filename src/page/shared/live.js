@@ -45,7 +45,8 @@ export function follow(path, after, on) {
         } else if (data.changes) on.changed(data.changes, index);
         else if (data.taken) on.replaced(data);
     }
-    /** @param {MessageEvent<string>} message */
+    /** Applies a message from the event stream, and restarts the timer that detects a silent connection.
+     * @param {MessageEvent<string>} message */
     function receive(message) {
         if (!delivered) setUnreachable(false);
         delivered = true;

@@ -64,7 +64,7 @@ class SeatStates {
             : this.selected.has(seat.label) || this.stateOf(seat) === "free";
     }
 
-    /** @param {string} label */
+    /** Marks a seat's row as needing a redraw. @param {string} label */
     #markDirty(label) {
         const seat = this.seats.get(label);
         if (seat) this.dirtyRows.add(seat.row.index);

@@ -83,7 +83,8 @@ export function createCodeField(apply, forPresale = false) {
     const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",
         maxlength: 128 });
     const status = h("div", { role: "status", class: "small" });
-    /** @param {SubmitEvent} submitted */
+    /** Applies the code that the buyer has entered, in place of earlier codes that had no effect.
+     * @param {SubmitEvent} submitted */
     async function submit(submitted) {
         submitted.preventDefault();
         if (!input.value.trim()) return input.focus();

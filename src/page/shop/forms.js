@@ -36,14 +36,14 @@ export function createForm(definition, { venue, currency, done }) {
     const title = h("h2", { id: `form-${definition.route}` }, h("bdi", null, localized(definition.title)));
     let busy = false;
 
-    /** @param {string} text */
+    /** Replaces the form's fields with a confirmation message. @param {string} text */
     function showDone(text) {
         const note = h("p", { class: "done", tabindex: -1 }, text);
         fill(form, title, note);
         note.focus();
         announce(text);
     }
-    /** @param {SubmitEvent} submitted */
+    /** Validates the form and sends it, and then shows the confirmation or the error. @param {SubmitEvent} submitted */
     async function submit(submitted) {
         submitted.preventDefault();
         for (const field of fields) field.validate(true);

@@ -1,4 +1,4 @@
-/* The total of an order, followed by the ticket lines and fees that the node calculated. */
+/* Shows an order's receipt: its total, followed by the ticket lines and fees that the node calculated. */
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
 import { translate } from "../shared/text.js";
@@ -11,10 +11,13 @@ function lineLabel(line) {
     return `${line.count} × ${[categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean).join(", ")}`;
 }
 
-/** @param {import("./what.js").Order} order */
+/** Returns the receipt of an order: the total, then the tickets and fees, and last the amounts that the prices already include,
+ * such as VAT. If the order costs nothing, the receipt only says that it is free of charge.
+ * @param {import("./what.js").Order} order */
 export function receipt(order) {
     const free = order.price === 0 && order.lines.every((line) => line.total === 0);
-    /** @param {import("./what.js").Line} line @param {string} sum @param {string} [name] */
+    /** Returns one row of the receipt. `sum` is the formatted amount, and `name` is the row's CSS class.
+     * @param {import("./what.js").Line} line @param {string} sum @param {string} [name] */
     const row = (line, sum, name) => h("div", { class: name }, h("dt", null, lineLabel(line)), h("dd", null, sum));
     return h("dl", { class: "receipt" },
         h("div", { class: "total" }, h("dt", null, translate("total")), h("dd", null,

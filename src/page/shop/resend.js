@@ -13,7 +13,7 @@ export function createResendForm(address) {
     if (!route) return null;
     const email = emailField(address), status = h("p", { role: "status" });
 
-    /** @param {SubmitEvent} submitted */
+    /** Requests that the tickets for the entered email address be mailed again. @param {SubmitEvent} submitted */
     const submit = async (submitted) => {
         submitted.preventDefault();
         status.textContent = "";

@@ -23,7 +23,7 @@ export function fetchProgramme(filter) {
     return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
 }
 
-/** Fetches the programme's entry for one event. It is undefined if the node cannot tell, as during an upgrade.
+/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, as it may during an upgrade.
  * @param {string} event @returns {Promise<Performance|undefined>} */
 export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);
 
@@ -35,7 +35,8 @@ export function priceRangeLabel({ price_from: from = 0, price_to: to = from, cur
 /** Returns the short label for a sale's state, such as "Sold out", "Only 3 left" or "On sale from 5 Mar, 10:00".
  * @param {{ sale: Sale, time_zone?: string, free?: number, capacity?: number }} entry A date or a production. */
 export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0 }) {
-    /** @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
+    /** Returns a label with the translation of `key`. `tone` is the CSS class that sets its color.
+     * @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
     const label = (tone, key, values) => h("span", { class: `left ${tone}` }, translate(key, values));
     const short = (/** @type {number} */ ms) => formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric",
         minute: "2-digit", ...ms - serverTime() > HALF_YEAR_MS && { year: "numeric" } });

@@ -20,7 +20,8 @@ async function download(response) {
  * @param {SubmitEvent} event */
 function submit(event) {
     const form = /** @type {HTMLFormElement} */ (event.target);
-    /** @param {string} name */
+    /** Returns a form attribute such as `action`, unless the submit button overrides it with one such as `formaction`.
+     * @param {string} name */
     const attribute = (name) => event.submitter?.getAttribute(`form${name}`) ?? form.getAttribute(name) ?? "";
     const action = new URL(attribute("action"), location.href);
     if (event.defaultPrevented || attribute("method").toLowerCase() !== "post" || !isPluginUrl(action)) return;

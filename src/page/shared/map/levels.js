@@ -12,8 +12,8 @@ const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
 const LEVEL_SEATS_MAX = 80; // A level that is already this wide gets no further section.
 
-/** Splits a section's name into its side (-1 for left, 1 for right) and the `stem` that its neighbors share. The number in
- * "Block 2" is no part of the stem, but that in "Balcony 2" is.
+/** Splits a section's name into its side (-1 for left, 1 for right) and its `stem`, which is the rest of the name that adjacent
+ * sections share. The stem of "Block 2" omits the number, but the stem of "Balcony 2" keeps it.
  * @param {string} name */
 function parseName(name) {
     const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
@@ -23,19 +23,23 @@ function parseName(name) {
         stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };
 }
 
-/** Returns whether most rows of the smaller section have the same names as those of the other. @param {Rows} a @param {Rows} b */
+/** Returns whether two sections share row names for more than half the rows of the smaller one.
+ * @param {Rows} a @param {Rows} b */
 function shareRows(a, b) {
     const names = new Set(a.map((row) => row.name));
     return b.filter((row) => names.has(row.name)).length * 2 > Math.min(a.length, b.length);
 }
 
-/** Guesses the levels from the names and rows of the sections. @param {Map<string, Rows>} sections */
+/** Guesses which sections lie side by side, from their names and rows. Returns a list of levels, each with its section names from
+ * left to right.
+ * @param {Map<string, Rows>} sections */
 function guessLevels(sections) {
     /** @type {{ name: string, rows: Rows, side: number, stem: string }[][]} */
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section that is only called "Left" or "Right" flanks its neighbor in the chart, whatever that is called.
+        // A section named just "Left" or "Right" is placed beside the adjacent section of the chart, whatever its name
+        // is.
         const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
             || level.every((one) => !one.stem && one.side < 0);
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);

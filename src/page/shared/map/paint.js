@@ -26,7 +26,7 @@ function seatOutline(half, rotation) {
     const cached = shapes.get(key);
     if (cached) return cached;
     const cos = Math.cos(rotation), sin = Math.sin(rotation), s = half * UNIT, front = s * 0.36, back = s * 0.72;
-    /** @param {number} x @param {number} y */
+    /** Rotates an offset by the seat's angle, and formats it as SVG path coordinates. @param {number} x @param {number} y */
     const to = (x, y) => `${rounded(x * cos - y * sin)} ${rounded(x * sin + y * cos)}`;
     const path = `m${to(-s + front, -s)}l${to(2 * s - 2 * front, 0)}q${to(front, 0)} ${to(front, front)}`
         + `l${to(0, 2 * s - front - back)}q${to(0, back)} ${to(-back, back)}l${to(-2 * s + 2 * back, 0)}`
@@ -55,7 +55,7 @@ const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 
  * @param {Row} row @param {Appearance} appearance @returns {Map<string, string>} */
 function pathDataOf(row, appearance) {
     const data = new Map();
-    /** @param {string} name @param {string} path */
+    /** Appends path commands to the SVG path with the CSS classes `name`. @param {string} name @param {string} path */
     const add = (name, path) => data.set(name, (data.get(name) ?? "") + path);
     for (const seat of row.seats) {
         const at = `M${rounded(seat.x * UNIT)} ${rounded(seat.y * UNIT)}`;

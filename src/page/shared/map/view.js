@@ -218,7 +218,7 @@ function listenToPointers(view) {
         pointers.set(event.pointerId, to);
         applyDrag(view, from, to, [...pointers].find(([id]) => id !== event.pointerId)?.[1]);
     });
-    /** @param {PointerEvent} event */
+    /** Stops tracking a pointer, and redraws the map when the last pointer of a drag is lifted. @param {PointerEvent} event */
     function release(event) {
         if (pointers.delete(event.pointerId) && pointers.size === 0 && view.dragged) view.redraw();
     }

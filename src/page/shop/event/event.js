@@ -125,7 +125,8 @@ class EventPage {
         else this.element.querySelector(".side")?.prepend(this.notes);
     }
 
-    /** @param {Record<string, string>} taken @returns {ReturnType<typeof createSeatMap>} */
+    /** Creates the event's seat map. `taken` has the state of each unavailable seat, by label.
+     * @param {Record<string, string>} taken @returns {ReturnType<typeof createSeatMap>} */
     #createMap(taken) {
         const { event, layout, categories } = this;
         return createSeatMap({
@@ -144,7 +145,7 @@ class EventPage {
         });
     }
 
-    /** @returns {ReturnType<typeof createPanel>} */
+    /** Creates the panel that shows the buyer's basket. @returns {ReturnType<typeof createPanel>} */
     #createPanel() {
         const { seats } = this.map;
         return createPanel({

@@ -9,7 +9,7 @@ import { categoryName, priceOf, productionPath, timeOf, titleOf } from "../what.
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 /** @typedef {import("../what.js").Prices} Prices */
 
-/** Returns the button that opens a dialog with the other dates of a production.
+/** Returns the button that opens a dialog with the other dates of a production. `current` is the displayed event's ID.
  * @param {string} production @param {string} current */
 function dateChoice(production, current) {
     async function open() {
@@ -29,7 +29,8 @@ function dateChoice(production, current) {
         translate("other-date"));
 }
 
-/** Returns the heading. For a date of a production, it has the picture and leads to the other dates.
+/** Returns the heading of an event's page. For a date of a production, it also has the production's picture and a button for
+ * choosing another date.
  * @param {ShopEvent} event @param {import("../sale.js").Performance} [performance] */
 export function heading(event, performance) {
     const { production, picture } = performance ?? {}, { place, text } = event.attributes;
@@ -52,7 +53,8 @@ function feeNote(prices) {
                 fees: amount(total - price) }), once ? ` ${translate("fees-once", { amount: amount(once) })}` : null))));
 }
 
-/** Returns the map's legend, which shows the color and the all-in price of each category.
+/** Returns the seat map's legend, which shows the color of each category and its price including fees. If `accessible` is true,
+ * it also explains the wheelchair symbol.
  * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
 export function legend(event, categories, accessible) {
     return [h("ul", { class: "legend" }, categories.map((category, i) => {

@@ -9,7 +9,8 @@ import { priceOf, typeName, typesOf } from "../what.js";
 /** @typedef {import("./basket.js").Basket} Basket */
 /** @typedef {import("./basket.js").Place} Place */
 
-/** @param {{ basket: Basket, prices: import("../what.js").Prices|undefined, nameOf(label: string): string,
+/** Creates the basket panel, with the chosen seats, their price and the button that continues to the checkout.
+ * @param {{ basket: Basket, prices: import("../what.js").Prices|undefined, nameOf(label: string): string,
  *   categoryOf(label: string): string, isAccessible(label: string): boolean,
  *   onContinue(order: import("../what.js").Order): void }} options */
 export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, onContinue }) {

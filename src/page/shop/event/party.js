@@ -16,7 +16,8 @@ function freeRunFrom(seats, from, isFree) {
     return run;
 }
 
-/** @param {Seat} seat @param {string|null} type @returns {Place} */
+/** Returns the basket entry for a seat and an optional ticket type.
+ * @param {Seat} seat @param {string|null} type @returns {Place} */
 const placeOf = (seat, type) => ({ seat: seat.label, ...type && { type } });
 
 /** Finds adjacent available seats that include `wheelchairs` wheelchair spaces and `others` other seats. Returns the first such

@@ -207,7 +207,9 @@ class Checkout {
         for (const { order } of orders) notifyEmbedder("booked", { order });
     }
 
-    /** @param {SubmitEvent} submitted */
+    /** Validates the checkout form, saves the answers and completes the purchase. If saving changes the total, the buyer must
+     * confirm again.
+     * @param {SubmitEvent} submitted */
     async #submit(submitted) {
         submitted.preventDefault();
         this.contact.validate();

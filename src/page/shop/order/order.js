@@ -111,14 +111,15 @@ class OrderPage {
         focusHeading();
     }
 
-    /** @param {Order} order @param {import("../what.js").ShopEvent} event @param {Attempt|null} attempt */
+    /** Shows an order's tickets, followed by its pending payment (`attempt`) or the form that pays its balance.
+     * @param {Order} order @param {import("../what.js").ShopEvent} event @param {Attempt|null} attempt */
     async #showTicket(order, event, attempt) {
         const forms = [...await this.#forms(order), ...slot("ticket", { order, event })];
         await showTicket(this.main, this.settings, order, event, { forms, payment: () => attempt
             ? createPending(attempt, true, this.showOutcome) : order.mine && createBalanceForm(order, this.#reload) });
     }
 
-    /** @param {Attempt} attempt */
+    /** Shows the orders of a payment that is still in progress. @param {Attempt} attempt */
     async #showPending(attempt) {
         const orders = await orderList(attempt.orders);
         fill(this.main, h("div", { class: "ticket-view stack" }, h("h1", { tabindex: -1 }, translate("your-order")), orders,
@@ -153,7 +154,7 @@ function openOrderPage(main, settings, id) {
     return new OrderPage(main, settings, id);
 }
 
-/** @param {HTMLElement} main @param {Settings} settings @param {string} id */
+/** Renders the page of the order with this ID. @param {HTMLElement} main @param {Settings} settings @param {string} id */
 export async function showOrder(main, settings, id) {
     if (redirectToDoor(id)) return;
     const page = openOrderPage(main, settings, id);

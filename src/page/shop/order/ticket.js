@@ -93,7 +93,8 @@ function mailNote(order) {
     return h("p", { class: "soft mail-note no-print" }, email ? translate("mailed", { email }) : translate("not-mailed"));
 }
 
-/** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
+/** Renders the ticket page of a booked order.
+ * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
  * @param {import("../what.js").ShopEvent} event
  * @param {{ forms: HTMLElement[], payment: () => import("../../shared/dom.js").Child }} parts The forms of the venue's guest
  * commands for this order, and a function that creates the card for its unpaid balance. */

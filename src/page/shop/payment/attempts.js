@@ -27,7 +27,7 @@ async function callProvider(method, provider, path, body) {
     return { provider, ...await request(method, `/x/${encodeURIComponent(provider)}/${path}`, body, { retry: false }) };
 }
 
-/** @param {AttemptId} attempt */
+/** Fetches the status of a payment attempt from its provider's plugin. @param {AttemptId} attempt */
 export const fetchAttempt = ({ provider, payment }) => callProvider("GET", provider, `status/${encodeURIComponent(payment)}`);
 
 /** Cancels a payment attempt, unless it turns out to be paid, and returns its new state. @param {AttemptId} attempt */

@@ -42,7 +42,7 @@ export function createBalanceForm(order, reload) {
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
     let busy = false;
 
-    /** @param {SubmitEvent} submitted */
+    /** Starts paying for the order with the chosen payment method. @param {SubmitEvent} submitted */
     async function submit(submitted) {
         submitted.preventDefault();
         if (busy) return;

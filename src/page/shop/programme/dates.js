@@ -98,7 +98,8 @@ export class DateList {
         }
     }
 
-    /** Runs a request that the buyer started, and shows its error. @param {() => Promise<void>} work */
+    /** Runs a request that the buyer started. If the request fails, its error is shown above the list.
+     * @param {() => Promise<void>} work */
     async #reporting(work) {
         this.#errorNote.hidden = true;
         try {

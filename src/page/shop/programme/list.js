@@ -32,7 +32,8 @@ async function ownOrders() {
         h("ul", { class: "own-list" }, await Promise.all(live.map(orderItem))));
 }
 
-/** @param {HTMLElement} main @param {import("../main.js").Settings} settings */
+/** Renders the shop's first page, with the buyer's orders, the productions and the upcoming dates.
+ * @param {HTMLElement} main @param {import("../main.js").Settings} settings */
 export async function showList(main, settings) {
     const [own, cards, dates] = await Promise.all([ownOrders(), createProductionCards(),
         new DateList({ heading: "h3", inUrl: true }).load()]);

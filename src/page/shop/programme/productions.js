@@ -15,7 +15,9 @@ import { DateList } from "./dates.js";
 
 const COLOR_COUNT = 6;
 
-/** Returns a production's picture, or else its initial on a color that depends on its ID. @param {Production} production */
+/** Returns a production's picture. Without one, it returns a tile with the title's first letter, in a color that depends on the
+ * production's ID.
+ * @param {Production} production */
 function poster({ production, title, picture }) {
     if (picture) return h("img", { class: "poster", src: publicPath(picture), alt: "", loading: "lazy" });
     const color = [...production].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % COLOR_COUNT;

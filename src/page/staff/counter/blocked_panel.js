@@ -1,4 +1,5 @@
-/* The panels for blocked seats, and for keeping house seats: seats that are blocked until shortly before each date of a run. */
+/* The panels that sell or unblock blocked seats, and that set seats aside as house seats. House seats stay blocked
+ * until shortly before each performance. */
 import { fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
@@ -12,17 +13,19 @@ import { actionButton, focusFault, panelForm, textField } from "./fields.js";
 
 const t = useWords("counter");
 
-/** @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
+/** Returns the panel for the selected blocked seats, with buttons that sell or unblock them.
+ * @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
 export function blockedPanel(desk, { seats }) {
     const errorSlot = h("div"), list = h("ul", { class: "chosen" }), wholeRun = h("div", { class: "stack" });
     const { event, attributes } = desk.event, count = seats.length;
-    /** @param {string} command */
+    /** Returns a button action that unblocks the selected seats with `command`. @param {string} command */
     const unblock = (command) => async () => {
         await runCommand(command, { event, seats });
         desk.set({ kind: "start" });
         desk.announce(t("unblocked", { seats: seats.join(", ") }));
     };
-    /** @param {{ seat: string, release_at?: number }[]} house The event's house seats. */
+    /** Lists the selected seats, with the release time of each house seat among them.
+     * @param {{ seat: string, release_at?: number }[]} house The event's house seats. */
     function draw(house) {
         const times = new Map(house.map((one) => [one.seat, one.release_at]));
         fill(list, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)), times.get(label)
@@ -47,7 +50,8 @@ async function keptNote({ dates, skipped }) {
             date: dateAndTime(startOf(events.get(one.event) ?? {})) })))));
 }
 
-/** @param {Desk} desk @param {Extract<Task, { kind: "house" }>} task */
+/** Returns the form that blocks the selected seats until a chosen number of hours before the start.
+ * @param {Desk} desk @param {Extract<Task, { kind: "house" }>} task */
 export function housePanel(desk, { seats }) {
     const errorSlot = h("div"), hasRun = desk.event.attributes.production !== undefined;
     const hours = textField("release", t("house-hours"), { type: "number", min: 0, step: "any", value: "2" },

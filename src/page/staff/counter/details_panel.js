@@ -9,7 +9,8 @@ import { contactFields, deadlineField, focusFault, panelForm } from "./fields.js
 
 const t = useWords("counter");
 
-/** @param {import("./counter.js").Desk} desk @param {Extract<import("./counter.js").Task, { kind: "details" }>} task */
+/** Returns the form that edits an order's contact details and, for a hold, its deadline.
+ * @param {import("./counter.js").Desk} desk @param {Extract<import("./counter.js").Task, { kind: "details" }>} task */
 export function detailsPanel(desk, { order }) {
     const before = contactOf(order), details = { ...before }, contact = contactFields(details), errorSlot = h("div");
     const expiry = order.status === "held" ? localInput(order.expires_at ?? 0) : "", deadline = deadlineField(expiry);

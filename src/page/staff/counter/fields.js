@@ -94,7 +94,8 @@ export function usualDeadline(startsAt) {
     return localInput(Math.max(now + PICKUP_MS, Math.min(now + RESERVATION_MS, (startsAt ?? Infinity) - PICKUP_MS)));
 }
 
-/** Creates the field for a reservation's deadline, in the venue's time zone. `read` returns the argument `until`.
+/** Creates the field for a reservation's deadline, in the venue's time zone. Its `read` function returns the deadline as the
+ * value of the command option `until`.
  * @param {string} value The value of a datetime-local input. */
 export function deadlineField(value) {
     const field = textField("until", t("until"), { type: "datetime-local", value },

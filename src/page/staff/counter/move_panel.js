@@ -97,7 +97,8 @@ export function movePanel(desk, task) {
             : desk.showOrder(order) });
 }
 
-/** @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
+/** Returns the panel that swaps a seat of one order with a seat of another order.
+ * @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
 export function swapPanel(desk, task) {
     const { order, seats, other, to } = task, { event } = desk.event;
     return changePanel(desk, { title: t("swap-seat", { seat: seats[0] }), command: "swap", verb: t("swap-verb"), order,

@@ -46,7 +46,8 @@ export function remainingSeats({ event, seats }) {
  * @param {Order} order @param {string} event */
 function admission(order, event) {
     const place = h("div", { class: "stack admission" }), errorSlot = h("div");
-    /** @param {any} status The response of `admit`. */
+    /** Shows how many guests are checked in, and the button that admits the rest or undoes the check-in.
+     * @param {any} status The response of `admit`. */
     function draw(status) {
         const { places, admitted, seats } = status, hadFocus = place.contains(document.activeElement);
         const since = Math.max(...seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0));
@@ -140,7 +141,8 @@ export function chosenPlaces(order, event, seats) {
     return placesOf(order, event).filter((place) => all || seats.includes(place.seat));
 }
 
-/** @param {Desk} desk @param {OrderTask} task */
+/** Returns the counter's panel for an order, with its customer, its seats and the available actions.
+ * @param {Desk} desk @param {OrderTask} task */
 export function orderPanel(desk, task) {
     const { order, seats } = task, { event } = desk.event, here = placesOf(order, event);
     const chosen = chosenPlaces(order, event, seats), live = isLive(order) && here.length > 0;

@@ -26,7 +26,8 @@ export async function loadQuestions(event) {
  * @param {Map<string, Answer>} saved The answers so far, which the fields keep up to date.
  * @param {string|null} currency @param {() => void} changed */
 export function questionFields(questions, tickets, saved, currency, changed) {
-    /** @param {"order"|"ticket"} per @param {string} owner */
+    /** Creates the fields for the order's questions or for one ticket's. `owner` is the ticket's key, or "" for the order.
+     * @param {"order"|"ticket"} per @param {string} owner */
     const fieldsFor = (per, owner) => questions.list.filter((question) => question.per === per).map((question) => {
         const key = `${owner}/${question.name}`, field = questions.field(question, saved.get(key), currency);
         field.input.addEventListener("change", () => {
@@ -44,7 +45,7 @@ export function questionFields(questions, tickets, saved, currency, changed) {
                 h("legend", null, t("ticket-of-seat", { number: i + 1, seat: tickets[i].name })),
                 fields.map((field) => field.element)))),
         validate: () => [...ofOrder, ...ofTickets.flat()].forEach((field) => field.validate(true)),
-        /** Returns the argument `answers`. */
+        /** Returns the answers as the value of the command option `answers`. */
         read: () => ({ ...answersOf(ofOrder), ...ofTickets[0]?.length > 0 && { tickets: ofTickets.map(answersOf) } }),
     };
 }

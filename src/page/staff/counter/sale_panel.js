@@ -159,7 +159,7 @@ function blockButtons(desk, task, button) {
         && button("house-seats", async () => desk.set({ kind: "house", seats: task.seats }))];
 }
 
-/** @param {Desk} desk @param {Sale} task */
+/** Returns the panel that sells or reserves the selected seats, with the quoted price. @param {Desk} desk @param {Sale} task */
 export function salePanel(desk, task) {
     const count = ticketsOf(desk, task).length, { method } = desk.draft;
     const quoteSlot = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
@@ -204,7 +204,8 @@ export function salePanel(desk, task) {
         element.onclick = () => runBusy(element, work);
         return element;
     }
-    /** @param {string} command @param {Record<string, any>} values */
+    /** Runs a command that creates an order, resets the sale form, and shows the new order.
+     * @param {string} command @param {Record<string, any>} values */
     async function placeOrder(command, values) {
         const order = await runCommand(command, values);
         desk.draft = newDraft();

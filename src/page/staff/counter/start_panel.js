@@ -15,7 +15,8 @@ function salesSwitch(desk) {
     const { status, attributes } = desk.event, errorSlot = h("div");
     const state = attributes.cancelled ? "cancelled" : attributes.production_draft ? "draft" : status !== "open" ? "closed"
         : attributes.online_sale === "closed" ? "counter" : "open";
-    /** @param {string} id @param {string} command @param {Record<string, any>} [options] */
+    /** Returns a button that runs a command on the event, or false if the user may not run that command.
+     * @param {string} id @param {string} command @param {Record<string, any>} [options] */
     const button = (id, command, options) => can(command) && actionButton({ id }, t(id), errorSlot, async () => {
         await runCommand(command, { event: desk.event.event, ...options });
         await desk.refresh();
@@ -27,7 +28,8 @@ function salesSwitch(desk) {
         (state === "open" || state === "counter") && button("close-all", "close-event")), errorSlot);
 }
 
-/** @param {Desk} desk @param {{ note?: import("../../shared/dom.js").Child }} task */
+/** Returns the counter's initial panel, which finds the best available seats and closes or reopens sales.
+ * @param {Desk} desk @param {{ note?: import("../../shared/dom.js").Child }} task */
 export function startPanel(desk, task) {
     const errorSlot = h("div");
     const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });

@@ -16,7 +16,8 @@ function seatWidth(rows) {
     return gaps[Math.floor(gaps.length / 2)] ?? 1;
 }
 
-/** @param {Chart} chart @returns {Layout} */
+/** Converts a seating chart to the layout that the seat map draws. Coordinates are scaled to seat widths.
+ * @param {Chart} chart @returns {Layout} */
 export function layoutOf(chart) {
     const rows = chart.sections.flatMap((section) => section.rows.map((row) => ({ section: section.name, ...row })));
     const seats = rows.flatMap((row) => row.seats);

@@ -113,7 +113,7 @@ export const statusName = (status) => t(`status-${status}`);
 // layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".
 const TICKET = /^.*\b(?:orders|t(?=.[0-9a-z]{20}$))[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
-/** @param {string} text */
+/** Returns whether scanned or typed text has the form of a ticket's URL. @param {string} text */
 export const isTicket = (text) => TICKET.test(text);
 
 /** Returns whether the text has the form of a ticket's own code, rather than of an order ID. @param {string} text */

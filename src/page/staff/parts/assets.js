@@ -12,7 +12,7 @@ const loading = new Map();
 /** @type {Set<string>} */
 const loadedAreas = new Set();
 
-/** Loads the messages of an area. Its keys get the area's name as a prefix, so two areas may use the same key.
+/** Loads the translations in words/AREA/. Their keys get the area's name as a prefix, so two areas may use the same key.
  * @param {string} area */
 async function loadArea(area) {
     await loadTranslations(Object.keys(LANGUAGES), async (language) => {

@@ -46,10 +46,11 @@ function replacePanel(old, next) {
     if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
 }
 
-/** @param {Order|null} order */
+/** Returns a paragraph with the name of an order's customer, or null without an order. @param {Order|null} order */
 const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
 
-/** Returns the names of some seats. The check-in has already happened, so a failure falls back to their labels.
+/** Resolves to a function that converts seat labels to full names. If the names cannot be fetched, it keeps the labels, because
+ * the check-in has already happened and its result must be shown.
  * @param {Party} party @param {{ seat: string }[]} places */
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
@@ -58,7 +59,7 @@ const seatNames = (party, places) => fetchSeatNames(party.event, places).catch((
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {
     const errorSlot = h("div");
-    /** @param {string} method */
+    /** Returns a button that records the payment of the balance by this method. @param {string} method */
     const button = (method) => actionButton({ class: "large" }, t(`paid-${method}`), errorSlot, async () => {
         await runCommand("usher:collect", { order, amount: balance, method });
         replacePanel(panel, await next());
@@ -93,7 +94,8 @@ async function scannedPanel(code, party, order) {
  * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
 async function admittedPanel(session, party, order) {
     const errorSlot = h("div"), seats = h("ul", { class: "seats" }), nameOfSeat = await seatNames(party, party.seats);
-    /** @param {Party} now @param {number} [focused] The position of the button that keeps the focus. */
+    /** Draws one button for each seat of the order, according to the check-in status `now`.
+     * @param {Party} now @param {number} [focused] The position of the button that keeps the focus. */
     function draw(now, focused = -1) {
         const buttons = now.seats.map((seat, i) => {
             const inside = seat.admitted > 0, state = t(inside ? "admitted" : "not-admitted");

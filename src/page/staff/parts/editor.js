@@ -2,7 +2,8 @@
  * users can leave the field as usual. */
 import { fill, h } from "../../shared/dom.js";
 
-/** @param {{ name: string, changed: () => void }} options */
+/** Creates the Lua editor. `name` is its label for screen readers, and `changed` is called after each edit.
+ * @param {{ name: string, changed: () => void }} options */
 export function createEditor({ name, changed }) {
     const numbers = h("div", { class: "numbers", "aria-hidden": "true" });
     const field = h("textarea", { id: "source", spellcheck: "false", autocapitalize: "off", autocomplete: "off",

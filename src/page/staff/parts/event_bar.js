@@ -22,7 +22,7 @@ export function totals(event) {
 export function occupancyBar(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
     const element = h("span", { class: "fullness", "aria-hidden": "true" }, sold, held, blocked);
-    /** @param {Event} now */
+    /** Redraws the bar from the event's current seat counts. @param {Event} now */
     function update(now) {
         const { all, ...part } = totals(now);
         for (const [bar, count] of /** @type {[HTMLElement, number][]} */ ([[sold, part.sold], [held, part.held],
@@ -38,7 +38,7 @@ export function occupancyBar(event) {
  * @param {Event} event */
 export function countsLine(event) {
     const element = h("dl", { class: "counts" });
-    /** @param {Event} now */
+    /** Redraws the figures from the event's current seat counts. @param {Event} now */
     function update(now) {
         const { sold, held, free, blocked } = totals(now);
         fill(element, Object.entries({ sold, held, free, blocked }).map(([state, count]) => h("div", { class: state },

@@ -34,7 +34,8 @@ export function withRule(source, rule) {
     return /\blocal rules\b/.test(code) ? text : `local rules = require "usher.rules"\n\n${text}`;
 }
 
-/** @param {(rule: string) => void} onChoose */
+/** Returns a collapsible list of common policy rules. Choosing one passes its Lua code to `onChoose`.
+ * @param {(rule: string) => void} onChoose */
 export function commonRules(onChoose) {
     return h("details", { class: "ready" }, h("summary", null, t("common-rules")), h("ul", null, COMMON_RULES.map(([key, rule]) =>
         h("li", null, h("button", { class: "quiet", title: rule, onclick: () => onChoose(rule) }, t(key))))));

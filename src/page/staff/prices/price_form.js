@@ -30,7 +30,7 @@ const NEW_ENTRY = {
     codes: () => ({ percent: "" }),
 };
 
-/** Returns a list that is not stored yet. @param {Definition} definition @returns {PriceList} */
+/** Wraps a definition as a price list that is not stored yet. @param {Definition} definition @returns {PriceList} */
 const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [] });
 
 /** Returns an empty list. It has the currency, fees, taxes and staff tickets of the list that was changed last, because a venue
@@ -136,7 +136,9 @@ class PriceForm {
         }
     }
 
-    /** @param {Event} event */
+    /** Marks the price list as changed after an edit, and updates the preview. Choosing only the currency of a new, empty list
+     * does not count as a change.
+     * @param {Event} event */
     #onInput({ target }) {
         if (!(target instanceof HTMLElement) || target.dataset.field === "list") return;
         const isEmpty = !this.#list.price_list && !this.#dirty;
@@ -156,7 +158,8 @@ class PriceForm {
         this.#field("list")?.focus();
     }
 
-    /** Continues with a copy of the list. It has no codes, because each code belongs to one list. */
+    /** Replaces the price list in the form with an unsaved copy. The copy has no promotion codes, because each code
+     * belongs to one list. */
     #copy() {
         this.#list = unsavedList({ ...this.#list.definition, name: undefined, codes: [] });
         this.#dirty = true;
@@ -237,7 +240,8 @@ class PriceForm {
         }
     }
 
-    /** Returns the control for a path, or else the first one inside that part of the definition. @param {string} path */
+    /** Returns the form control for a field path such as "fees[1].amount", or else the first control below that path.
+     * @param {string} path */
     #field(path) {
         const controls = [.../** @type {NodeListOf<HTMLElement>} */ (this.element.querySelectorAll("[data-field]"))];
         return controls.find((one) => one.dataset.field === path)

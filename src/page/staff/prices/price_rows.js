@@ -92,7 +92,8 @@ export function priceFields(prices, path, categories, typeName) {
     });
 }
 
-/** @param {Entry} type @param {string} path @param {string[]} categories */
+/** Returns the form cells for a ticket type: its name, its prices and whether only staff can sell it.
+ * @param {Entry} type @param {string} path @param {string[]} categories */
 export function typeCells(type, path, categories) {
     const prices = priceFields(type.prices, `${path}.prices`, categories, type.name || t("types-one"));
     const name = textField(type, "name", `${path}.name`, { maxlength: 60, placeholder: t("type-example") });
@@ -106,20 +107,23 @@ export function typeCells(type, path, categories) {
         checkbox(t("staff-only"), Boolean(type.staff_only), (checked) => { type.staff_only = checked; })];
 }
 
-/** @param {Entry} fee @param {string} path */
+/** Returns the form cells for a fee: its name, its amount or percentage, and whether it is refundable.
+ * @param {Entry} fee @param {string} path */
 export const feeCells = (fee, path) => [
     labelled(t("fee-name"), textField(fee, "text", `${path}.text`, { maxlength: 60 }), "name"),
     ...amountOrPercent(fee, path, "fee"),
     checkbox(t("not-refunded"), fee.refundable === false, (checked) => { fee.refundable = !checked; })];
 
-/** @param {Entry} tax @param {string} path */
+/** Returns the form cells for a tax: its name, its rate and whether the prices include it.
+ * @param {Entry} tax @param {string} path */
 export const taxCells = (tax, path) => [
     labelled(t("tax-name"), textField(tax, "text", `${path}.text`, { maxlength: 60 }), "name"),
     labelled(t("tax-rate"), textField(tax, "percent", `${path}.percent`, { inputmode: "decimal" }), "narrow"),
     labelled(t("tax-kind"), selectBox([["included", t("tax-included")], ["added", t("tax-added")]],
         tax.included ? "included" : "added", (choice) => { tax.included = choice === "included"; }))];
 
-/** @param {Entry} code @param {string} path @param {number|undefined} used How often the stored code is in use. */
+/** Returns the form cells for a promotion code: the code, its discount, its limits and its period of validity.
+ * @param {Entry} code @param {string} path @param {number|undefined} used How often the stored code is in use. */
 export function codeCells(code, path, used) {
     const name = labelled(t("codes-one"), textField(code, "code", `${path}.code`,
         { maxlength: 40, autocapitalize: "characters", spellcheck: "false" }), "name");

@@ -27,8 +27,9 @@ function drawnLevels(layout, chosen) {
     return levelsOf(sections, chosen);
 }
 
-/** Returns the levels after a section has moved one step, or null if it cannot move that way. A section that shares its level
- * gets a new level, and one that is alone joins the next level.
+/** Moves a section of the seat map one step, and returns the new levels (groups of sections that lie side by side), or null if it
+ * cannot move that way. When it moves forward or back, a section that shares its level gets a level of its own, and a section
+ * that is alone joins the next level.
  * @param {string[][]} before @param {string} name @param {Direction} direction */
 function moved(before, name, direction) {
     const levels = before.map((level) => [...level]), at = levels.findIndex((level) => level.includes(name));
@@ -79,7 +80,7 @@ class Editor {
     }
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the view in which staff arrange the sections of a chart. @param {import("../staff.js").Context} context */
 export async function open({ params: [chart] }) {
     const layout = await fetchLayout(chart), title = t("title", { chart }), editor = new Editor(layout);
     const errorSlot = h("div"), status = h("p", { role: "status", class: "soft" });

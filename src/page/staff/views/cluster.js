@@ -45,7 +45,7 @@ export async function open() {
         });
         return button;
     }
-    /** @param {any} node */
+    /** Returns the table row for one node, with its address, role, replication lag and write latency. @param {any} node */
     function rowOf(node) {
         const unreachable = !node.reachable, behind = node.behind ?? 0;
         const role = unreachable ? h("span", { class: "badge cancelled" }, t("unreachable"))
@@ -58,7 +58,7 @@ export async function open() {
             node.uptime_s === undefined ? "" : duration(node.uptime_s), node.version,
             !unreachable && !node.leader && can("transfer-leader") && makeLeaderButton(node)], unreachable ? "away" : null);
     }
-    /** @param {any} check */
+    /** Returns the list item for one health check, with its result and advice. @param {any} check */
     const checkItem = (check) => h("li", { class: check.status }, h("span", { class: "mark" },
         t(`check-${check.status}`)), h("strong", null, check.check),
         h("span", null, check.text, check.advice && h("small", { class: "below" }, check.advice)));

@@ -109,7 +109,8 @@ async function forget(person, name) {
     navigate(staffUrl("customers"), { erased: true });
 }
 
-/** Returns the button that mails an order's tickets again, or null if the order has none or no address. @param {Row} order */
+/** Returns the button that mails an order's tickets again, or null if the order is not booked or has no email address.
+ * @param {Row} order */
 function resendButton(order) {
     if (order.status !== "booked" || !order.email) return null;
     const result = h("div", { role: "status" });
@@ -139,5 +140,6 @@ async function openPerson(id) {
         dataTable(columns, h("tbody", null, rows))) };
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the page of the person who made the order in the URL, or the search if the URL names no order.
+ * @param {import("../staff.js").Context} context */
 export const open = ({ params: [id], query }) => id ? openPerson(id) : openSearch(query);

@@ -106,7 +106,8 @@ async function startForm() {
     h("p", { class: "small soft" }, t("start-note")));
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the check-in view, or the form that starts a check-in session if none is active.
+ * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
     const session = loadCheckInSession(), event = session && (await fetchEvents([session.event])).get(session.event);
     if (!session || !event) return { title: t("nav-door"), element: h("div", { class: "stack" },

@@ -66,7 +66,8 @@ class GuestList {
 const columns = () => [["", "tick"], [t("name")], [t("seats")], [t("tickets"), "number wide"], [t("status")],
     [t("price"), "number wide no-print"], [t("order"), "id wide"]];
 
-/** @param {Entry} entry @param {string} event */
+/** Returns the guest list's row for one order, with its check-in status and any amount due.
+ * @param {Entry} entry @param {string} event */
 function rowOf(entry, event) {
     const { order, places, admitted, balance, currency } = entry, time = timeOfDay(entry.admitted_at ?? 0);
     const status = [admitted > 0 && h("span", { class: "below" }, t(admitted === places ? "in-all" : "in-some",
@@ -87,7 +88,7 @@ function save(entries, title) {
             decimal(one.price, one.currency), one.phone, decimal(one.balance, one.currency)])]));
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the printable guest list of an event. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     const list = new GuestList(id), [event] = await Promise.all([fetchEvent(id), list.loadPage()]);
     const title = titleOf(event), body = h("tbody"), summary = h("p", { class: "soft" }), errorSlot = h("div");

@@ -76,7 +76,8 @@ function switchButton(plugin, result) {
     return button;
 }
 
-/** @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
+/** Returns the card for an installed plugin. Its settings form adds a function to `dirtyChecks` that reports unsaved changes.
+ * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
 function pluginCard(plugin, dirtyChecks) {
     const result = h("div");
     return h("section", { class: "card stack", "aria-label": plugin.name },

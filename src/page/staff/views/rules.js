@@ -60,7 +60,7 @@ class PolicyWorkspace {
     /** Returns whether the editor holds changes that have not been deployed. */
     hasUnsavedChanges() { return JSON.stringify(this.#files) !== this.#savedFiles; }
 
-    /** @param {number} version */
+    /** Loads the files of a policy version into the editor. @param {number} version */
     async #openVersion(version) {
         this.#files = await filesOf(version);
         this.#savedFiles = JSON.stringify(this.#files);
@@ -107,7 +107,8 @@ class PolicyWorkspace {
                 this.#version > 0 && this.#rollbackButton(0)));
     }
 
-    /** @param {Version} entry */
+    /** Returns the list item for one policy version, with a rollback button unless that version is active.
+     * @param {Version} entry */
     #historyItem({ version, name, author, time, active, restored }) {
         const label = (name || t("unnamed")) + (restored === undefined ? "" : ` (${t("restored")})`);
         return h("li", { class: active ? "active" : null }, h("strong", null, `${version}  `, h("bdi", null, label)),

@@ -78,7 +78,7 @@ function newLoginForm(onCreated) {
     return form;
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the Team view, which lists, creates and revokes staff logins. @param {import("../staff.js").Context} context */
 export async function open({ user }) {
     const list = h("div", { tabindex: -1, class: "logins" }), secret = h("div"), errorSlot = h("div");
     /** @type {import("../parts/table.js").Column[]} */

@@ -20,7 +20,8 @@ const CODES_AT_ONCE = 6;
 /** The contents of one printed ticket: its places at one event, the URL of its QR code, and the text below that.
  * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string }} Sheet */
 
-/** @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
+/** Returns one printable ticket. `sheet` has the seats that it covers and its QR code.
+ * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
  * @param {(label: string) => string} seatName */
 function ticket(order, event, venue, sheet, seatName) {
     const whole = sheet.caption === order.order || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
@@ -46,7 +47,8 @@ async function sheetsOf(order) {
         .map((event) => ({ event, places: placesOf(order, event), image, caption: order.order }));
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the printable tickets of one order, or of all booked orders of an event.
+ * @param {import("../staff.js").Context} context */
 export async function open({ query, venue }) {
     const one = query.get("order"), all = query.get("event");
     /** @type {Order[]} */

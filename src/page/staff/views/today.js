@@ -41,7 +41,9 @@ function card(event, large) {
         start ? timeOfDay(start) : t("no-date"));
     const name = h("a", { class: "name", href: staffUrl("events", event.event) }, h("bdi", null, titleOf(event)));
     let sold = 0;
-    /** @param {Event} now */
+    /** Updates an event's card from the event's current state. A large card also reloads the revenue when the number of sold
+     * seats changes.
+     * @param {Event} now */
     function update(now) {
         bar.update(now);
         counts.update(now);
@@ -60,7 +62,7 @@ function eventList(large) {
     const element = h("ul", { class: large ? "shows today" : "shows" });
     /** @type {Map<string, ReturnType<typeof card>>} */
     let cards = new Map();
-    /** @param {Event[]} events */
+    /** Shows a card for each event, and reuses the cards that exist already. @param {Event[]} events */
     function show(events) {
         const before = cards, focused = element.contains(document.activeElement) ? document.activeElement : null;
         cards = new Map(events.map((event) => {

@@ -57,7 +57,7 @@ function offerNote(order, event) {
         t("wait-offer", { seats: placeNames(order.seats), time: shortTime(order.expires_at ?? 0) })));
 }
 
-/** @param {import("../staff.js").Context} context */
+/** Opens the waiting list of an event. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("name")], [t("position"), "number wide"], [t("seats")], [t("joined"), "wide"], ["", "number"]];
@@ -65,7 +65,7 @@ export async function open({ params: [id] }) {
     const summary = h("p", { class: "soft", role: "status" }), table = dataTable(columns, body);
     let shown = "";
 
-    /** @param {any} wait */
+    /** Returns the table row for one waiting customer, with a button that removes them from the list. @param {any} wait */
     function rowOf(wait) {
         const name = nameOf(wait);
         const remove = actionButton({ class: "danger quiet", "aria-label": `${t("remove")} ${name}` }, t("remove"), errorSlot,

@@ -28,7 +28,8 @@ export async function cancelAfterConfirmation(question, verb, command, values) {
  * @param {ProgrammeDate} date @returns {{ label: string, danger?: boolean, run: () => Promise<string|undefined> }[]} */
 function actionsFor(date) {
     const { event } = date, when = formatLocal(localStartOf(date));
-    /** @param {string} command @param {string} message @param {object} [more] */
+    /** Returns an action that runs a command on the event and then resolves to `message`.
+     * @param {string} command @param {string} message @param {object} [more] */
     const running = (command, message, more) => () => runCommand(command, { event, ...more }).then(() => message);
     const cancel = { label: t("cancel-date"), danger: true,
         run: () => cancelAfterConfirmation(t("cancel-date-question", { when }), t("cancel-date"),
@@ -47,7 +48,8 @@ function actionsFor(date) {
 export function changeDate(date) {
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });
     const move = h("button", { class: "primary" }, t("move-date")), errorSlot = h("div");
-    /** @param {HTMLButtonElement} button @param {() => Promise<string|undefined>} run */
+    /** Runs a button's action, and closes the dialog if the action returns a message about a change.
+     * @param {HTMLButtonElement} button @param {() => Promise<string|undefined>} run */
     const perform = (button, run) => runAction(button, errorSlot, async () => {
         const message = await run();
         if (message) dialog.close(message);

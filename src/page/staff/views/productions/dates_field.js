@@ -57,7 +57,8 @@ export class DatesField {
         this.#update();
     }
 
-    /** Returns the chosen dates in ascending order. A single date counts even if it has only been typed. */
+    /** Returns the chosen dates in ascending order. They include a single date that was typed but not yet added to the
+     * list. */
     values() {
         const dates = new Set([...this.#candidates(), this.#single.value]);
         return [...dates].filter((date) => date && !this.#leftOut.has(date)).sort();
@@ -70,7 +71,8 @@ export class DatesField {
 
     #chosenDays() { return this.#days.filter((box) => box.checked).map((box) => Number(box.value)); }
 
-    /** Returns the dates of the pattern and the single dates. A first date without a last one counts on any weekday. */
+    /** Returns the dates that the weekly pattern produces, and those that were added one by one. If the pattern has no
+     * last date, its first date is used whatever weekdays are selected. */
     #candidates() {
         const first = this.#first.valueAsNumber, last = this.#last.value ? this.#last.valueAsNumber : first;
         const days = this.#last.value ? this.#chosenDays() : WEEKDAYS, dates = new Set(this.#singles);

@@ -60,7 +60,8 @@ function zoneSelect(zone) {
         .map((name) => h("option", { value: name, selected: name === zone }, name.replaceAll("_", " "))));
 }
 
-/** Returns the values with which the form starts: those of the production to edit or copy, or else the usual ones.
+/** Returns the form's initial values, which are those of the production to edit or copy. A new production gets the chart, the
+ * time zone and the end of the online sale from the one that was added last.
  * @param {{ id?: string, copyOf?: string }} target @returns {Promise<Partial<Production>>} */
 async function initialValues({ id, copyOf }) {
     if (id) return runCommand("usher:production", { id, picture_data: true });

@@ -1,4 +1,4 @@
-/* The list of productions, and the entry to their other views. */
+/* Shows the list of productions, and routes to their other views. */
 import { h } from "../../../shared/dom.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";
@@ -51,7 +51,8 @@ async function openList(past) {
         errorSlot, h("div", { class: "actions" }, more)) };
 }
 
-/** @param {{ params: (string|undefined)[], query: URLSearchParams }} context */
+/** Opens the view that the URL selects: the list of productions, a form, or the page of one production.
+ * @param {{ params: (string|undefined)[], query: URLSearchParams }} context */
 export async function open({ params: [id, action], query }) {
     if (!id) return openList(query.has("past"));
     if (id === NEW) return openForm({ copyOf: query.get("from") ?? undefined });

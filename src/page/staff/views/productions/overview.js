@@ -71,10 +71,11 @@ class Overview {
         return button;
     }
 
-    /** @param {string} status @param {string} message */
+    /** Publishes the production or makes it a draft again, and resolves to `message`.
+     * @param {string} status @param {string} message */
     #setStatus(status, message) { return runCommand("usher:set-production", { id: this.#id, status }).then(() => message); }
 
-    /** @param {Production} production */
+    /** Returns the page's header, with the production's picture, title, state and main buttons. @param {Production} production */
     #head(production) {
         return h("div", { class: "production-head" }, poster(production),
             h("div", null, h("h1", null, production.title), h("p", { class: "line" }, saleBadge(production.sale),
@@ -87,7 +88,7 @@ class Overview {
                 h("a", { class: "button", href: `${staffUrl("productions", NEW)}?from=${this.#id}` }, t("copy"))));
     }
 
-    /** @param {ProgrammeDate} date */
+    /** Returns the list item for one date, with its sale state and a button that changes the date. @param {ProgrammeDate} date */
     #dateRow(date) {
         const when = formatLocal(localStartOf(date));
         return h("li", { class: "production-date" }, h("a", { href: staffUrl("events", date.event) }, when),

@@ -50,7 +50,7 @@ export function pricesOf({ price_from: from, price_to: to, currency }) {
     return [...new Set([from, to].flatMap((price) => price === undefined ? [] : money(price, currency)))].join(" – ");
 }
 
-/** Formats a local time, given as the value of a datetime-local input, such as "Fri 5 Mar 2027, 19:30". @param {string} value */
+/** Formats the value of a datetime-local input as text such as "Fri 5 Mar 2027, 19:30". @param {string} value */
 export function formatLocal(value) {
     return formatTime(Date.parse(`${value}Z`), staffLocale(),
         { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "numeric", minute: "2-digit" }, "UTC");

@@ -44,7 +44,7 @@ export function pictureField(current) {
     let chosen;
     let reading = Promise.resolve();
 
-    /** @param {string} [url] */
+    /** Shows a picture in the preview, or hides the preview if there is no URL. @param {string} [url] */
     function show(url) {
         preview.hidden = !url;
         fault.textContent = "";

@@ -15,7 +15,7 @@ const t = useWords("reports");
 
 const KINDS = ["production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin"];
 
-/** Translates a word of an entry, or returns it unchanged if it has no translation, such as a price category.
+/** Translates a word from an audit entry. A word without a translation, such as a price category, is returned unchanged.
  * @param {string} prefix @param {string} word */
 function wordFor(prefix, word) {
     const text = t(`${prefix}-${word}`);
@@ -26,7 +26,8 @@ function wordFor(prefix, word) {
  * @param {AuditEntry} entry */
 const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
 
-/** Formats the value of the detail `name`. @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
+/** Formats the value of the field `name` in an audit entry's details.
+ * @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
 function valueText(value, name, entry) {
     if (value === undefined || value === null) return "–";
     if (typeof value === "boolean") return t(value ? "yes" : "no");
@@ -48,7 +49,7 @@ function detailLines(entry) {
     });
 }
 
-/** @param {Record<string, string>} filters */
+/** Fetches the first page of the audit trail and returns it as a table. @param {Record<string, string>} filters */
 async function load({ kind }) {
     /** @param {string} [after] */
     const read = (after) => readPage("usher:audit", { kind: kind || undefined }, after);
@@ -66,7 +67,7 @@ async function load({ kind }) {
         moreButton(body, page.after, read, render));
 }
 
-/** @param {Record<string, string>} filters */
+/** Downloads all audit entries of the chosen kind as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv({ kind }) {
     /** @type {AuditEntry[]} */
     const entries = await fetchAll("usher:audit", { kind: kind || undefined, limit: 200 }, Infinity);
@@ -75,7 +76,7 @@ async function exportCsv({ kind }) {
             entry.subject, wordFor("action", entry.action), detailLines(entry).join("; ")])]));
 }
 
-/** @param {URLSearchParams} query */
+/** Returns the audit trail report, with a filter for the kind of change. @param {URLSearchParams} query */
 export function openChanges(query) {
     /** @type {[string, string][]} */
     const kinds = KINDS.map((kind) => [kind, t(`kind-${kind}`)]);

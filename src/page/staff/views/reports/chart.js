@@ -17,7 +17,7 @@ export function gridValues(values) {
     return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step);
 }
 
-/** Returns the chart as one image for assistive technology.
+/** Returns a bar chart, which screen readers treat as a single image.
  * @param {Bar[]} bars @param {(value: number) => string} formatValue @param {string} summary The text alternative. */
 export function barChart(bars, formatValue, summary) {
     const grid = gridValues(bars.map((bar) => bar.value)), low = grid[0], range = grid[grid.length - 1] - low;

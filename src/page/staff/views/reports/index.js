@@ -16,7 +16,8 @@ useStyles("reports");
 const REPORTS = [["till", "takings", openTill], ["refunds", "ledger", openRefunds], ["sales", "sales", openSales],
     ["changes", "audit", openChanges]];
 
-/** @param {import("../../staff.js").Context} context */
+/** Opens the report that the URL names, or else the first one that the user may see.
+ * @param {import("../../staff.js").Context} context */
 export async function open({ params: [wanted], query }) {
     const permitted = REPORTS.filter(([, command]) => can(command));
     const [current, , load] = permitted.find(([name]) => name === wanted) ?? permitted[0];

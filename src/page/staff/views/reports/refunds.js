@@ -33,7 +33,7 @@ export async function openRefunds() {
     const columns = [[t("customer")], [t("by-event")], [t("owed"), "number"]];
     /** @param {string} text */
     const detail = (text) => text !== "" && h("small", { class: "below" }, h("bdi", null, text));
-    /** @param {Refund} refund */
+    /** Returns the table row for an order that is owed a refund. @param {Refund} refund */
     const render = ({ entry, order, event }) => tableRow(columns, [
         order ? [h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, nameOf(order))),
             detail(contactOf(order).phone), detail(contactOf(order).email)] : entry.order,

@@ -24,7 +24,8 @@ const DAILY_BARS_MAX = 62;
 /** Returns the arguments of `sales` that select the period and the production. @param {Record<string, string>} filters */
 const selection = ({ from, to, production }) => ({ from, to, production: production || undefined, zone: venueZone() });
 
-/** Returns the name of a row's group. @param {Sales} row @param {string} by */
+/** Returns the label of a row in the sales report, such as a production's title. `by` is the field by which the rows are grouped.
+ * @param {Sales} row @param {string} by */
 function groupName(row, by) {
     if (by === "user") return userName(row.user);
     if (row[by] !== undefined) return row.title ?? row[by];
@@ -73,14 +74,14 @@ function overview(rows, periods, unit, comps) {
                     formatNumber(row.tickets), amountText(row.total)])))))));
 }
 
-/** Returns the table of groups, with a button for further pages.
+/** Returns the table of sales grouped by `filters.by`, with a button for further pages.
  * @param {{ rows: Sales[], after?: string }} page @param {Record<string, string>} filters */
 function groupTable(page, filters) {
     const { by, from, to } = filters;
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t(`by-${by}`)], [t("tickets"), "number"], [t("ticket-prices"), "number wide"],
         [t("charges"), "number wide"], [t("total"), "number"]];
-    /** @param {Sales} row */
+    /** Returns the table row for one group. A production's name links to the report of its dates. @param {Sales} row */
     function render(row) {
         const name = h("bdi", null, groupName(row, by));
         const dates = by === "production" && row.production
@@ -94,10 +95,11 @@ function groupTable(page, filters) {
         moreButton(body, page.after, (after) => readGroups(filters, after), render));
 }
 
-/** @param {Record<string, string>} filters @param {string} [after] */
+/** Reads one page of the sales, grouped by `filters.by`. @param {Record<string, string>} filters @param {string} [after] */
 const readGroups = (filters, after) => readPage("usher:sales", { ...selection(filters), by: filters.by, titles: true }, after);
 
-/** @param {Record<string, string>} filters */
+/** Fetches the sales of the chosen period, and returns the totals and the chart for each currency, followed by the table.
+ * @param {Record<string, string>} filters */
 async function load(filters) {
     const { from, to } = filters;
     if (to < from) return h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
@@ -112,7 +114,7 @@ async function load(filters) {
     groupTable(groups, filters));
 }
 
-/** @param {Record<string, string>} filters */
+/** Downloads the grouped sales as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv(filters) {
     const { by, from, to } = filters;
     /** @type {Sales[]} */
@@ -125,7 +127,7 @@ async function exportCsv(filters) {
             ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))])]));
 }
 
-/** @param {URLSearchParams} query */
+/** Returns the sales report with its filters, which default to the current month. @param {URLSearchParams} query */
 export async function openSales(query) {
     const fields = [dayField("from", t("from"), query.get("from") ?? `${today().slice(0, 8)}01`),
         dayField("to", t("to"), query.get("to") ?? today()),

@@ -19,7 +19,8 @@ const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
 /** @param {string} [method] */
 const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : method;
 
-/** @param {string} day @returns {Promise<Takings[]>} */
+/** Fetches one day's payments and refunds, summed by currency, user and payment method.
+ * @param {string} day @returns {Promise<Takings[]>} */
 const fetchTakings = (day) => runCommand("usher:takings", { from: day, to: day, zone: venueZone(), by: "currency,user,method" });
 
 /** Adds up rows of one currency. Complimentary tickets bring no money, so their value is left out. @param {Takings[]} rows */
@@ -47,7 +48,7 @@ function currencySection(rows, day) {
     }
     body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
     const methods = [...new Set(rows.map((row) => row.method))].filter((method) => method !== "comp");
-    /** @param {string} label @param {Takings[]} part */
+    /** Returns a labelled figure with the net amount of the rows in `part`. @param {string} label @param {Takings[]} part */
     const figure = (label, part) => h("div", null, h("dt", null, label), h("dd", null, money(sumOf(part).net, currency)));
     return h("div", { class: "stack" },
         h("dl", { class: "figures" }, figure(t("total"), rows),
@@ -57,7 +58,7 @@ function currencySection(rows, day) {
         rows.some((row) => row.method === "comp") && h("p", { class: "soft small" }, t("comp-note")));
 }
 
-/** @param {Record<string, string>} filters */
+/** Fetches one day's takings, and returns a section for each currency. @param {Record<string, string>} filters */
 async function load({ day }) {
     const rows = await fetchTakings(day);
     if (rows.length === 0) return emptyReport(t("no-takings", { day: formatDay(day, { dateStyle: "long" }) }));
@@ -65,7 +66,7 @@ async function load({ day }) {
         .map((currency) => currencySection(rows.filter((row) => row.currency === currency), day)));
 }
 
-/** @param {Record<string, string>} filters */
+/** Downloads one day's takings as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv({ day }) {
     const rows = (await fetchTakings(day)).map((row) => [day, userName(row.user), methodName(row.method),
         row.currency, row.payments, ...[row.received, row.refunded, row.net].map((amount) => decimal(amount, row.currency))]);
@@ -73,5 +74,5 @@ async function exportCsv({ day }) {
     download(`${t("file-till")}-${day}.csv`, csv([headings, ...rows]));
 }
 
-/** @param {URLSearchParams} query */
+/** Returns the till report, which shows the payments and refunds of one day, by default today. @param {URLSearchParams} query */
 export const openTill = (query) => filteredReport([dayField("day", t("day"), query.get("day") ?? today())], load, exportCsv);
