@@ -218,7 +218,7 @@ function Tx:finish(order, how, seats, options) end
 ---@return LedgerEntry entry The payment.
 function Tx:pay(order, payment) end
 
---- Records a refund, with one entry for each payment that it returns. It fails with `CONFLICT` if the payments do not
+--- Records a refund, with one entry for each payment that it refunds. It fails with `CONFLICT` if the payments do not
 --- cover the amount. It needs feature level 3.
 ---@param order Order|string The order, or the ID of an order that has been deleted.
 ---@param options? RefundOptions The amount and further details.
@@ -226,7 +226,8 @@ function Tx:pay(order, payment) end
 ---@return LedgerEntry entry The last entry that was written.
 function Tx:refund(order, options) end
 
---- Gives up money that the order's cancellations have kept. It is then owed as a refund. It needs feature level 3.
+--- Waives money that was withheld when tickets were cancelled, so that it is owed as a refund. It needs feature
+--- level 3.
 ---@param order Order The order, which may have any status.
 ---@param amount integer The most to give up.
 ---@param to? Order Another order, whose balance the money pays before anything is refunded.
