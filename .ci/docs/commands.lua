@@ -88,8 +88,8 @@ Each level includes the ones above it in this table.
 | `operator` | Managing events, listing all orders, and inspecting nodes and scripts. |
 | `admin` | Changing the policy, the members and the API keys, and making backups. |
 
-A user can have a [staff role](../guides/staff.md) instead of a level. Each entry names the lowest role that may run the
-command, if there is one.
+A user can have a [staff role](../guides/staff.md) instead of a level. If staff may run a command, its entry on this
+page names the lowest staff role that is allowed to.
 
 ## Common errors
 

@@ -349,7 +349,7 @@ return {
             the order is not fully paid, the response has its `balance`.
 
             An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
-            has not been given away or reissued since. It then admits the whole order.]],
+            has not been given away or reissued since. Scanning such an order ID admits all tickets of the order.]],
         args = { { "code", "string", help = "the ticket's code" } },
         options = { { "event", "event", meta = "E", help = "reject tickets for any other event" }, DOOR, UNDO },
         errors = {
@@ -368,10 +368,10 @@ return {
         since = "0.2.0", response = "Admission",
         summary = "Check in the tickets of a booked order",
         example = "admit 7H2K A1 A2 --door north",
-        description = [[Records that the people of an order have entered, without asking for their ticket codes. Staff
-            use it for a customer who has no ticket at hand. Each ticket is admitted only once, whichever door and node
-            it is presented to. A second attempt fails and reports when and where the ticket was first used. If the
-            order is not fully paid, the response has its `balance`.]],
+        description = [[Checks in an order's tickets without scanning their codes. Staff use this command for a customer
+            who has no ticket at hand. Each ticket is admitted only once, even across different doors and nodes. A
+            second attempt fails and reports when and where the ticket was first used. If the order is not fully paid,
+            the response has its `balance`.]],
         args = {
             { "order", "order", help = "the order's ID" },
             { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
@@ -429,8 +429,8 @@ return {
         since = "0.3.0", response = "EventTotals",
         summary = "Count the tickets, check-ins and payments of an event",
         example = "event-totals 1",
-        description = [[Adds up an event's bookings. One response covers up to 1,000 of them. If it has `after`, repeat
-            the command with that option and add the responses.]],
+        description = [[Adds up an event's bookings. One response covers up to 1,000 bookings. If the response has the
+            field `after`, repeat the command with that value as `--after`, and add up the totals.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = { { "after", "string", meta = "ORDER", help = "the `after` of the previous response" } },
         errors = { NOTFOUND = "The event does not exist." },

@@ -44,9 +44,9 @@ return command {
     since = "0.3.0", response = "Agenda",
     summary = "List events by their start time, with their seat counts",
     example = "agenda --from 2026-05-01 --limit 10",
-    description = [[Lists one page of events in the order of their start times. Events without one come last. If the
-        response has `after`, repeat the command with that option to get the next page. One request examines at most
-        1,000 events, so a filtered page can be short or empty although more events match.]],
+    description = [[Lists one page of events in the order of their start times. Events without a start time come last.
+        If the response has the field `after`, repeat the command with that value as `--after` to get the next page. One
+        request examines at most 1,000 events, so a filtered page can be short or empty although more events match.]],
     args = { { "events", "string", many = true, optional = true, meta = "EVENT",
         help = "only these events, as far as they exist" } },
     options = {

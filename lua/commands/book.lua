@@ -360,7 +360,7 @@ return {
         summary = "Book seats immediately, without a hold",
         example = "book 1 ann A1 A2",
         description = [[Books seats in one step, for example at the box office. Either all seats are booked or none is.
-            Without `--method` or `--unpaid`, the booking counts as paid elsewhere. Only an operator can use
+            Without `--method` or `--unpaid`, the booking is recorded as paid outside Usher. Only an operator can use
             `--set-price` and `--booked-at`.
 
             If the customer has already booked exactly these seats with these ticket types, the command returns that
@@ -382,11 +382,12 @@ return {
         since = "0.1.0", response = "Order",
         summary = "Hold or book the best available seats",
         example = "best 1 ann 4 --category stalls",
-        description = [[Finds the best block of adjacent free seats that the policy's rules allow, and holds it. Blocks
-            that leave no single empty seat come first, and the policy's `best` setting ranks them. If there is no such
-            block, the command uses places in a general admission area.
+        description = [[Finds the best block of adjacent free seats that the policy's rules allow, and holds it. The
+            command prefers blocks that do not leave an isolated empty seat, and ranks the blocks by the policy's `best`
+            setting. If no block of seats is available, the command uses standing places in a general admission area.
 
-            Ticket types add to the count: `best 1 ann 2 1=child` asks for three seats, one of them for a child.]],
+            Seats that are requested with a ticket type are added to COUNT. For example, `best 1 ann 2 1=child` asks for
+            three seats, one of them for a child.]],
         args = {
             { "events", "string", meta = "EVENT[,EVENT...]",
                 help = "the event; with several, the same seats are taken at each" },
@@ -420,9 +421,9 @@ return {
         since = "0.1.0", response = "Order",
         summary = "Extend a hold",
         example = "extend 7H2K --ttl 5m",
-        description = [[Extends a hold. The new expiry is counted from now. It is never earlier than the current expiry,
-            and never later than `hold_max` after the hold was created. Returns the order, with `"already": true` if it
-            already lasts longer.]],
+        description = [[Extends a hold. The new expiry is counted from now. The new expiry is never earlier than the
+            current expiry, and never later than `hold_max` after the hold was created. Returns the order, with
+            `"already": true` if it already lasts longer.]],
         args = { ORDER },
         options = { TTL,
             { "until", "time", meta = "T", help = "for an operator: the new deadline, regardless of `hold_max`" } },
@@ -443,11 +444,11 @@ return {
         example = "confirm 7H2K",
         description = [[Books the seats of a hold, usually after the customer has paid. With several orders, either all
             are booked or none is, and `--price` is their total. Confirming an order that is already booked returns it
-            with `"already": true`. The balance is recorded as paid with `--method`, stays open with `--unpaid`, and
-            otherwise counts as paid elsewhere.
+            with `"already": true`. With `--method`, the amount due is recorded as paid by that method. With `--unpaid`,
+            the amount remains due. With neither option, the order is recorded as paid outside Usher.
 
-            An expired hold can be confirmed only if the policy sets `late_confirm`. That counts as a new sale: the
-            seats must still be free, the rules are checked again, and any codes must be given again.]],
+            An expired hold can be confirmed only if the policy sets `late_confirm`. A late confirmation counts as a new
+            sale: the seats must still be free, the rules are checked again, and any codes must be given again.]],
         args = {
             ORDER,
             { "others", "order", many = true, optional = true, meta = "ORDER",

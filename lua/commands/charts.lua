@@ -110,8 +110,8 @@ return {
         summary = "Add a seating chart",
         example = [[add-chart studio '[{"row":"A","seats":10},{"row":"B","seats":12}]']],
         description = [[Stores the seating chart of a venue, which any number of events can then use. To check a plan
-            without storing it, use `--dry-run` or `usher plan check FILE`. The response lists the reader's warnings in
-            `notes`. Over HTTP and RESP, send a workbook as a base64 `data:` URL.]],
+            without storing it, use `--dry-run` or `usher plan check FILE`. The response lists any warnings about the
+            plan in `notes`. Over HTTP and RESP, send a workbook as a base64 `data:` URL.]],
         args = {
             { "id", "string", help = "the new chart's ID" },
             { "plan", "json", or_text = true, meta = "PLAN|@FILE",
@@ -189,8 +189,8 @@ return {
         since = "0.3.0", response = "Arrangement",
         summary = "Choose where the seat map draws a chart's sections",
         example = [=[arrange-chart hall '[["main"]]']=],
-        description = [[Stores which sections of a chart are side by side, and which are behind others. It changes only
-            the seat maps of the shop and the staff page, for all events that use the chart.]],
+        description = [[Stores which sections of a chart are side by side, and which are behind others. This arrangement
+            affects only how seat maps are drawn in the shop and the staff page, for all events that use the chart.]],
         args = {
             { "chart", "chart", help = "the chart's ID" },
             { "levels", "json", optional = true,
@@ -211,7 +211,8 @@ return {
         since = "0.3.0", response = "Arrangement",
         summary = "Show how a chart's sections are arranged",
         example = "arrangement hall",
-        description = [[Lists the sections of a chart, and the levels that `arrange-chart` has stored for it.]],
+        description = [[Lists the sections of a chart, and their arrangement on the seat map as `arrange-chart` has
+            stored it.]],
         args = { { "chart", "chart", help = "the chart's ID" } },
         errors = { NOTFOUND = "The chart does not exist." },
         run = function(tx, req) return describe_arrangement(tx, req.chart) end,
@@ -221,8 +222,8 @@ return {
         since = "0.3.0", response = "SeatNames",
         summary = "Show the section, row and number of seats",
         example = "seat-names 1 A1 B7",
-        description = [[Returns what a ticket prints for each seat. Labels that are not seats of the event, such as
-            those of general admission areas, are left out.]],
+        description = [[Returns the section, row and number of each seat, as they are printed on a ticket. Labels that
+            are not seats of the event, such as those of general admission areas, are left out.]],
         args = {
             { "event", "event", help = "the event's ID" },
             { "labels", "string", many = true, meta = "SEAT", help = "the labels of the seats" },

@@ -73,10 +73,10 @@ return {
         since = "0.3.0", response = "StoredCode",
         summary = "Create or change a voucher, pass, gift card or access code",
         example = "set-code SPRING voucher --amount 1000",
-        description = [[Stores a code that customers can give with `--code`. It applies to productions, and to other
-            events if the policy has the key `codes`. If the code exists, its definition is replaced. Orders that
-            already use it keep their discount, and their uses still count. To add money to a gift card, set it again
-            with a higher amount.]],
+        description = [[Stores a code that customers can give with `--code`. The code is valid for the events of
+            productions. It is valid for other events only if the policy has the key `codes`. If the code exists, its
+            definition is replaced. Orders that already use it keep their discount, and still count toward its usage
+            limits. To add money to a gift card, set it again with a higher amount.]],
         args = {
             CODE,
             { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" },
@@ -110,7 +110,8 @@ return {
         summary = "Delete a stored code",
         example = "remove-code SPRING",
         description = [[Deletes a code that `set-code` has stored, so that it is no longer accepted. Orders that already
-            use it keep their discount. If the code is created again, their uses still count.]],
+            use it keep their discount. If you create the code again, those orders still count toward its usage
+            limits.]],
         args = { CODE },
         errors = { NOTFOUND = "No such code is stored.", CONFLICT = "The policy declares this code." },
         run = remove_code,
@@ -122,7 +123,7 @@ return {
         summary = "List the codes and how much of each is left",
         example = "codes",
         description = [[Lists the codes that the policy declares and those that `set-code` has stored, in alphabetical
-            order. Held and booked orders count as uses.]],
+            order. Each held or booked order with a code counts as a use of that code.]],
         args = { { "code", "string", optional = true, help = "only this code" } },
         options = { { "after", "string", meta = "CODE", help = "continue the list after this code" } },
         errors = { NOTFOUND = "The code does not exist." },

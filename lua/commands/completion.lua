@@ -17,8 +17,8 @@ return command {
     summary = "List the completions for an argument of a policy's command",
     example = "complete-argument hold event 1",
     description = [[Calls the `complete` function of an argument and returns the candidates that start with the prefix.
-        The console uses it for Tab completion, and it helps to debug such a function. The list is empty if the argument
-        has no `complete` function.]],
+        The console uses this command for Tab completion, and you can use it to debug a `complete` function. The list is
+        empty if the argument has no `complete` function.]],
     args = {
         { "name", "string", meta = "COMMAND", help = "the command's name" },
         { "argument", "string", help = "the name of one of its arguments or options" },

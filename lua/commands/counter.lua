@@ -145,8 +145,8 @@ return {
         summary = "Correct the name, email address or phone number of an order",
         example = "set-contact 7H2K --name Anne",
         description = [[Changes the given contact details of a held or booked order, and keeps the others. An empty
-            value removes a detail. A member of the metadata with the same name is changed too. The tickets stay
-            valid.]],
+            value removes a detail. If the order's metadata has a field with the same name as a changed detail, that
+            field is updated too. The tickets stay valid.]],
         args = { ORDER },
         options = { NAME, EMAIL, PHONE, LANGUAGE },
         errors = {

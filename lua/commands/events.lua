@@ -436,8 +436,9 @@ return {
         since = "0.1.0", response = "Event",
         summary = "Stop selling an event",
         example = "close-event 1",
-        description = [[Rejects new holds and bookings, and moves from other events. Existing holds can still be
-            confirmed, and existing orders can still move to other seats of the event.
+        description = [[Closes an event, so that it accepts no new holds or bookings, and no orders that move from other
+            events. Existing holds can still be confirmed, and existing orders can still move to other seats of the
+            event.
 
             With `--online`, the event stays open and gets the attribute `"online_sale": "closed"`. Guests of the shop
             are then rejected, and for a date of a production, so is every user below the operator level.]],
@@ -456,10 +457,10 @@ return {
         summary = "Remove an event that has no active orders",
         example = "remove-event 1",
         description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
-            spans several events keeps its seats at the others.
+            spans several events keeps its seats at the other events.
 
             A very long waiting list or queue is deleted in parts. In that case the event is closed and the response has
-            `"removed": false`. Repeat the command until it is true.]],
+            `"removed": false`. Repeat the command until `removed` is true.]],
         args = { EVENT },
         options = { { "cancel-orders", "bool", help = "first cancel all held and booked orders" } },
         errors = {
@@ -474,7 +475,7 @@ return {
         summary = "List the events",
         example = "events",
         description = [[Lists all events, open and closed, with their attributes and seat counts. Only operators see the
-            dates of drafts. `programme` lists only the upcoming events.]],
+            events of unpublished productions. `programme` lists only the upcoming events.]],
         options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
         guest = { route = false, args = { "after", "min-index" }, access = "public", statuses = { "open" } },
         run = events,
@@ -496,9 +497,9 @@ return {
         since = "0.1.0", response = "Seats",
         summary = "Show which seats of an event are taken",
         example = "seats 1 --full",
-        description = [[Returns the status of every seat that is not free. With `--full` it also returns every seat row
-            by row, which the console draws as a map. To follow later changes, subscribe with the `index` of the
-            response.]],
+        description = [[Returns the status of every seat that is not free. With `--full`, the command also returns every
+            seat row by row, which the console draws as a map. To follow later changes, subscribe with the `index` of
+            the response.]],
         args = { EVENT },
         options = {
             { "full", "bool", help = "include every seat, row by row" },

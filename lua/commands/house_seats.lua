@@ -84,7 +84,8 @@ return {
             time before each date starts. Seats that are already taken at a date are skipped and listed. Repeat the
             command to change the release time, or to include dates that were added later.
 
-            To sell a house seat without releasing it first, use `sell --unblock` or `reserve --unblock`.]],
+            Seats that are held back in this way are called house seats. To sell a house seat without releasing it
+            first, use `sell --unblock` or `reserve --unblock`.]],
         args = { EVENT, { "seats", "seat", many = true, help = "the seats, such as A1 or A1..A8" } },
         options = {
             { "release", "duration", help = "how long before the start the seats go on sale; required" }, ONE_DATE,

@@ -220,8 +220,9 @@ return {
         since = "0.3.0", response = "Enqueued",
         summary = "Add a durable job",
         example = [[enqueue remind '{"event":"1"}' --delay 2h]],
-        description = [[Adds a job, as `tx:enqueue` does in a transaction. A plugin adds it to its own queue. Any other
-            user needs access `admin`, and adds it to the policy's queue unless the name is `PLUGIN/NAME`.]],
+        description = [[Adds a job, as `tx:enqueue` does in a transaction. If a plugin calls this command, the job goes
+            into the plugin's own queue. Any other caller needs `admin` access, and the job then goes into the policy's
+            queue unless its name has the form `PLUGIN/NAME`.]],
         args = {
             { "name", "string", help = "the job's name, which selects its handler" },
             { "data", "json", optional = true, help = "the data that the handler receives" },
@@ -250,8 +251,8 @@ return {
         description = [[Without arguments, lists each queue that has jobs. `jobs list --state dead` lists the jobs
             themselves, without their data. `jobs show ID` includes the data.
 
-            `retry` runs failing and dead jobs now, and `drop` deletes jobs. Each changes at most 20,000 jobs, and
-            returns `next` if more are left. `pause` keeps jobs from starting until `resume`.
+            `retry` runs failing and dead jobs now, and `drop` deletes jobs. One `retry` or `drop` changes at most
+            20,000 jobs, and returns `next` if more are left. `pause` keeps jobs from starting until `resume`.
 
             `show` and `drop` need access `admin`.]],
         args = {

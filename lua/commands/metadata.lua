@@ -8,7 +8,7 @@ return {
         summary = "Change the metadata of an order",
         example = [[set-order 7H2K --metadata '{"name":"Ann"}']],
         description = [[Replaces or updates the JSON object that is stored with a held or booked order. A shop can use
-            it to add the customer's name after the seats are held.]],
+            this command to add the customer's name after the seats are held.]],
         args = { { "order", "order", help = "the order's ID" } },
         options = {
             { "metadata", "json", help = "a JSON object that replaces the metadata" },

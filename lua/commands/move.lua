@@ -181,9 +181,9 @@ return {
         since = "0.1.0", response = "Order",
         summary = "Move an order to other seats",
         example = "move 7H2K A1 B1",
-        description = [[Replaces seats of a held or booked order in one step. Seats are given in pairs, and a seat may
-            be the target of one pair and the source of another. Ticket types and check-ins move with the seats. The
-            order is priced again.
+        description = [[Replaces seats of a held or booked order in one step. Give the seats in pairs, each with the old
+            seat followed by the new one. The old seat of one pair may be the new seat of another. Ticket types and
+            check-ins move with the seats. The order is priced again.
 
             To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
             `--method`, the price difference is recorded as paid or refunded. Otherwise it stays open.]],
@@ -215,7 +215,7 @@ return {
         summary = "Replace the seats and ticket types of a hold",
         example = "set-seats 7H2K A1 A2=child",
         description = [[Changes a hold while the customer is still choosing. The hold can grow, shrink or change its
-            ticket types. It keeps its ID and its expiry.]],
+            ticket types. The hold keeps its ID and its expiry time.]],
         args = { ORDER, { "seats", "seat", many = true, help = "all seats that the hold should have afterwards" } },
         options = { CODE, { "add", "bool", help = "add the seats to the hold instead of replacing its seats" } },
         guest = { args = { "order", "seats", "code" }, order = "order", reserves = true },
@@ -234,8 +234,8 @@ return {
         since = "0.1.0", response = "OrderPair",
         summary = "Exchange a seat between two orders",
         example = "swap 7H2K A1 9X3M B1",
-        description = [[Gives each order the other's seat in one step, and returns both orders. A hold cannot receive a
-            seat from an older hold, because that would restart the seat's hold time.]],
+        description = [[Exchanges two seats between two orders in one step, and returns both orders. A hold cannot
+            receive a seat from an older hold, because that would restart the seat's hold time.]],
         args = {
             ORDER,
             { "seat", "seat", help = "a seat of the first order" },

@@ -160,8 +160,8 @@ return {
         since = "0.2.0", response = "Orders",
         summary = "List a customer's orders, oldest first",
         example = "my-orders ann --status booked",
-        description = [[Lists the orders of one customer. Unlike `orders`, it needs only client access, so a shop can
-            use it for a customer's account page.]],
+        description = [[Lists the orders of one customer. Unlike `orders`, this command needs only client access, so a
+            shop can use it for a customer's account page.]],
         args = { { "customer", "customer", help = "the customer's ID" } },
         options = { EVENT, STATUS, SINCE, LIMIT, AFTER },
         errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
@@ -175,8 +175,8 @@ return {
         since = "0.1.0", response = "Explanation",
         summary = "Show which policy and rules allowed an order",
         example = "explain 7H2K",
-        description = [[Shows which policy version granted the order its seats, which version was active at its last
-            change, and which rules apply to its events now. To find out why a request was rejected, repeat it with
+        description = [[Shows which policy version approved the order's seats, which version was active at the order's
+            last change, and which rules apply to its events now. To find out why a request was rejected, repeat it with
             `--dry-run` instead.]],
         args = { ORDER },
         errors = { NOTFOUND = "The order does not exist." },
@@ -189,7 +189,7 @@ return {
         example = "forget ann",
         description = [[Replaces the customer's ID with a random one in all orders, deletes the metadata of those
             orders, and removes the customer from all waiting lists and queues. The orders keep their seats. The
-            policy's `forget` hook does the same for the policy's own data. This cannot be undone.]],
+            policy's `forget` hook anonymizes the customer in the policy's own data. This cannot be undone.]],
         args = { { "customer", "customer", help = "the customer's ID" } },
         errors = { NOTFOUND = "Nothing is stored about this customer." },
         run = forget,

@@ -215,9 +215,10 @@ return {
         since = "0.3.0", response = "PaymentAttempt",
         summary = "Start an online payment for one or more orders",
         example = "start-payment 7H2K --provider stripe",
-        description = [[Creates a payment attempt for the balance of the orders. Call it before you send the buyer to
-            the provider, and use the attempt's ID as the idempotency key there. Until the attempt is settled or
-            expires, the orders' seats and prices cannot change, and their holds do not expire.
+        description = [[Creates a payment attempt for the balance of the orders. Call this command before you send the
+            buyer to the payment provider, and use the attempt's ID as the idempotency key in your request to the
+            provider. Until the attempt is settled or expires, the orders' seats and prices cannot change, and their
+            holds do not expire.
 
             An order can have up to 20 attempts, for example after a declined card.]],
         args = { { "orders", "order", many = true, meta = "ORDER", help = "the held or unpaid orders" } },
@@ -244,7 +245,7 @@ return {
         summary = "Store the provider's details with a payment attempt",
         example = "set-payment P3F9 --reference cs_123",
         description = [[Stores the provider's ID of the checkout, so that `payment --provider` finds the attempt when a
-            webhook arrives. If the provider decides how long the buyer has, pass that as `--ttl`.]],
+            webhook arrives. If the provider sets its own time limit for the payment, pass that limit as `--ttl`.]],
         args = { PAYMENT },
         options = {
             { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },
@@ -266,18 +267,20 @@ return {
         since = "0.3.0", response = "PaymentAttempt",
         summary = "Record that the provider has received a payment",
         example = "settle P3F9 3500 EUR",
-        description = [[Records the money and books the attempt's orders, either all of them or none. An expired hold is
-            booked if its seats are still free and the rules allow it. Pass the amount and currency that the provider
-            reports. The response's `status` says what happened:
+        description = [[Records that a payment attempt was paid, and books its orders, either all of them or none. An
+            expired hold is booked if its seats are still free and the rules allow it. Pass the amount and currency that
+            the provider reports. The response's `status` says what happened:
 
-            - `paid`: the orders are booked and paid.
-            - `returned`: they could not be booked, were already paid, or the amount was wrong. The ledger records the
-              payment and owes all of it as a refund.
-            - `unmatched`: the ledger cannot record the payment, because the currency is wrong or an order was deleted.
-              Refund it at the provider.
+            - `paid` means that the orders are booked and paid.
 
-            The command also works after the attempt has failed or expired. Repeating it changes nothing, and returns
-            `"already": true`.]],
+            - `returned` means that the orders could not be booked or were already paid, or that the amount was wrong.
+              The ledger records the payment, and records its full amount as a refund that is owed.
+
+            - `unmatched` means that the ledger cannot record the payment, because the currency is wrong or an order was
+              deleted. Refund such a payment at the provider.
+
+            The command also works after the attempt has failed or expired. Repeating the command changes nothing, and
+            returns `"already": true`.]],
         args = {
             PAYMENT,
             { "amount", "money", help = "the amount received, in minor units" },
@@ -299,9 +302,9 @@ return {
         since = "0.3.0", response = "PaymentAttempt",
         summary = "End a payment attempt that was not paid",
         example = "expire-payment P3F9",
-        description = [[Ends an open attempt and unlocks its orders. It never cancels an order. A hold returns to its
-            earlier expiry time, but the buyer gets up to five minutes to try again. An attempt that is no longer open
-            is returned with `"already": true`.]],
+        description = [[Ends an open payment attempt, so that its orders can be changed again. The command never cancels
+            an order. Each hold gets back the expiry time that it had before the attempt, but the buyer is given up to
+            five minutes to try again. An attempt that is no longer open is returned with `"already": true`.]],
         args = { PAYMENT },
         options = {
             { "failed", "bool", help = "record that the payment was declined or abandoned" },
@@ -347,8 +350,8 @@ return {
         since = "0.3.0", response = "LatestPayment",
         summary = "Show whether an order is being paid",
         example = "latest-payment 7H2K",
-        description = [[Names the order's open payment attempt, or else its newest one. The shop uses it to lead a buyer
-            back to a payment that they have started.]],
+        description = [[Returns the order's open payment attempt, or its newest attempt if none is open. The shop uses
+            this command to lead a buyer back to a payment that they have started.]],
         args = { { "order", "order", help = "the order's ID" } },
         guest = { args = { "order" }, order = "order" },
         errors = { NOTFOUND = "The order does not exist." },

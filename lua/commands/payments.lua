@@ -109,12 +109,12 @@ return {
         summary = "Record a refund for an order",
         example = "refund 7H2K --method cash",
         description = [[Records that money was paid back to the customer. Usher does not move any money. Without an
-            amount, the command marks the refund that is owed, for example after `cancel`, as made. It also works after
-            a cancelled order has been deleted.
+            amount, the command records that the whole refund that was owed, for example after `cancel`, has been paid.
+            The command also works after a cancelled order has been deleted.
 
-            A refund does not cancel seats or lower the price, so refunding more than is owed leaves a balance. Refunds
-            can never exceed the order's payments. If the order already has a refund with this reference, the command
-            records nothing and responds with `"already": true`.]],
+            A refund does not cancel seats or lower the price, so if you refund more than is owed, the customer owes the
+            difference again. Refunds can never exceed the order's payments. If the order already has a refund with this
+            reference, the command records nothing and responds with `"already": true`.]],
         args = {
             { "order", "string", meta = "ORDER", help = "the order's ID" },
             { "amount", "money", optional = true, help = "the amount in minor units; defaults to the amount owed" },
@@ -140,9 +140,9 @@ return {
         since = "0.3.0", response = "LedgerEntries",
         summary = "List sales, payments and refunds",
         example = "ledger --from 2026-05-01 --to 2026-06-01",
-        description = [[Lists ledger entries in the order in which they were recorded. With an order, it lists all of
-            its entries, even after the order has been deleted. Without one, it lists the entries of all orders,
-            which needs operator access.]],
+        description = [[Lists ledger entries in the order in which they were recorded. With ORDER, the command lists all
+            entries of that order, even after the order has been deleted. Without ORDER, the command lists the entries
+            of all orders, which needs operator access.]],
         args = { { "order", "string", optional = true, meta = "ORDER", help = "the order's ID" } },
         options = {
             { "from", "time", meta = "T", help = "only entries at or after this time" },

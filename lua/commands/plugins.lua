@@ -479,10 +479,10 @@ return {
         since = "0.3.0", response = "PluginChange",
         summary = "Configure, enable, disable, roll back or remove a plugin",
         example = "change-plugin hello disable",
-        description = [[Changes an installed plugin on every node. `rollback` activates the revision that the active
-            one replaced, or the given one. `remove` deletes the plugin's code and settings. It keeps its jobs, and
-            keeps its data unless `--purge` is given. A purge deletes up to 10,000 keys, so repeat it while the
-            response has `"data_left": true`.
+        description = [[Changes an installed plugin on every node. `rollback` activates the given revision, or by
+            default the revision that was active before the current one. `remove` deletes the plugin's code and
+            settings. The plugin's jobs are kept, and so is its data unless `--purge` is given. A purge deletes up to
+            10,000 keys, so repeat it while the response has `"data_left": true`.
 
             This command is meant for programs. From a shell, prefer `usher plugin VERB NAME`.]],
         args = {
@@ -509,7 +509,8 @@ return {
         summary = "List the installed plugins, or show one",
         example = "plugins",
         description = [[Without an argument, lists the installed plugins in the order in which they run. With a name,
-            returns that plugin's permissions, its revisions, and its settings with everything that a form needs.]],
+            returns that plugin's permissions, its revisions, and its settings, with the details that are needed to edit
+            them in a form.]],
         args = { { "name", "string", optional = true, help = "the plugin to show" } },
         options = { { "only", "string", meta = "FILE", help = "also return the text of this file" } },
         errors = { NOTFOUND = "The plugin is not installed, or has no such file." },

@@ -249,8 +249,9 @@ return {
         since = "0.1.0", response = "PolicyVersion",
         summary = "Make a policy bundle the active policy",
         example = [[deploy-policy '{"policy.lua":"return policy{}"}' --expect 0]],
-        description = [[Stores a bundle as a new policy version. It applies to all requests after the log entry that
-            deploys it. If the bundle equals the newest version, nothing changes and the response has `"already": true`.
+        description = [[Stores a bundle as a new policy version. The new policy applies to all requests after the log
+            entry that deploys it. If the bundle equals the newest version, nothing changes and the response has
+            `"already": true`.
 
             This command is meant for programs. From a shell, prefer `usher policy deploy PATH`, which runs the policy's
             specs first.]],
@@ -271,9 +272,9 @@ return {
         since = "0.1.0", response = "PolicyVersion",
         summary = "Restore an earlier policy as a new version",
         example = "rollback-policy 1",
-        description = [[Deploys the files of an earlier version again, under a new version number. Without a version it
-            undoes the most recent deployment that has not been undone yet, so repeated rollbacks go further back.
-            Version 0 is the default policy.]],
+        description = [[Deploys the files of an earlier version again, under a new version number. Without a version,
+            the command undoes the most recent deployment that has not been undone yet, so repeated rollbacks go further
+            back. Version 0 is the default policy.]],
         args = { { "version", "int", optional = true, help = "the version to restore; defaults to the previous one" } },
         options = { EXPECT, AUTHOR },
         errors = {
@@ -289,8 +290,8 @@ return {
         summary = "List the stored policy versions, or show the files of one",
         example = "policies 1",
         description = [[Without an argument, lists the last 16 policy versions, newest first. With a version, returns
-            its files. Version 0 is the default policy, together with the source of the built-in commands for a policy
-            to copy.]],
+            its files. Version 0 is the default policy. Its files include the source of the built-in commands, which you
+            can copy into your own policy.]],
         args = { { "version", "int", optional = true, help = "the version whose files to show" } },
         options = { { "only", "string", meta = "FILE", help = "return only this file of the version" } },
         errors = { NOTFOUND = "That version is not stored, or has no such file.",

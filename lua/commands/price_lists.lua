@@ -262,8 +262,8 @@ return {
         since = "0.3.0", response = "StoredPriceList",
         summary = "Create or replace a price list",
         example = "set-price-list evening " .. EXAMPLE,
-        description = [[Stores the prices, ticket types, fees, taxes and promotion codes that productions sell their
-            tickets with. [Price lists](../guides/price-lists.md) describes the definition. The change applies to all
+        description = [[Stores a price list, which defines the prices, ticket types, fees, taxes and promotion codes for
+            productions. [Price lists](../guides/price-lists.md) describes the definition. The change applies to all
             further sales. Existing orders keep their prices.]],
         args = { ID, DEFINITION },
         options = { CHART },
@@ -282,8 +282,8 @@ return {
         summary = "Show a price list",
         example = "price-list evening",
         description = [[Returns a list's definition in the form that `set-price-list` accepts, the productions that use
-            it, and how often each of its codes is in use. It warns about categories that do not match the charts of
-            those productions.]],
+            it, and how often each of its codes is in use. The response warns about categories that do not match the
+            charts of those productions.]],
         args = { ID },
         options = { CHART },
         errors = { NOTFOUND = "The price list or the chart does not exist." },
@@ -315,8 +315,9 @@ return {
         summary = "Show what buyers would pay under a price list",
         example = "preview-prices " .. EXAMPLE .. " default*2",
         description = [[Validates the definition of a price list without storing it, and returns what each kind of
-            ticket would cost with all fees and taxes. With tickets, it also returns the bill for that order. It
-            calculates as a sale does, but without changes that the policy or a plugin makes to prices.]],
+            ticket would cost with all fees and taxes. If you pass tickets, the command also returns the bill for an
+            order of those tickets. Prices are calculated as in a real sale, but without any changes that the policy or
+            a plugin makes to prices.]],
         args = {
             DEFINITION,
             { "tickets", "string", many = true, optional = true, meta = "CATEGORY[*COUNT][=TYPE]",

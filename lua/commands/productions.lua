@@ -323,9 +323,11 @@ return {
         summary = "Add a production as a draft, or copy one",
         example = "add-production hamlet --title Hamlet --chart hall --currency GBP --zone Europe/London",
         description = [[Creates a production, which only operators can see until `set-production --status published`
-            publishes it. It needs a title, a chart, a currency and a time zone. Add its dates with `add-dates`.
+            publishes it. A production needs a title, a chart, a currency and a time zone. Add its dates with
+            `add-dates`.
 
-            A copy shares the original's price list, and has neither its dates nor its sale dates.]],
+            If you copy an existing production, the copy uses the same price list. The performance dates and the sale
+            schedule are not copied.]],
         args = { { "id", "string", help = "the new production's ID: ASCII letters, digits, - and _" } },
         options = options_and { "from", "string", meta = "ID", help = "copy this production" },
         errors = {
@@ -343,8 +345,8 @@ return {
         summary = "Change or publish a production",
         example = "set-production hamlet --title 'Hamlet, Prince of Denmark' --on-sale '2027-01-15 10:00'",
         description = [[Changes the given settings of a production and of all its dates. Publishing needs a price for
-            every category of the chart. A production can return to a draft as long as it has no orders, and only a
-            draft can change its chart, currency or time zone.]],
+            every category of the chart. A published production can be turned back into a draft as long as it has no
+            orders. The chart, currency and time zone can be changed only in a draft.]],
         args = { ID },
         options = options_and { "status", "one_of", choices = { "draft", "published" },
             help = "whether the public can see the production" },
@@ -373,12 +375,13 @@ return {
         since = "0.3.0", response = "DatesAdded",
         summary = "Add dates to a production, from a list or a weekly pattern",
         example = "add-dates hamlet --from 2099-03-03 --to 2099-03-14 --days tue-sat --times 19:30",
-        description = [[Creates an event for each date, or none if one of them is rejected. Times are local times in the
-            production's time zone, so 19:30 stays 19:30 when the clocks change. A time that the clocks skip is
-            rejected, and one that occurs twice means its first occurrence. `--dry-run` shows the dates.
+        description = [[Creates an event for each date. If any date is invalid, no events are created. Times are local
+            times in the production's time zone, so 19:30 stays 19:30 when the clocks change. A time that is skipped by
+            a daylight saving change is rejected, and a time that occurs twice means its first occurrence. `--dry-run`
+            shows the dates.
 
-            The events get the IDs `ID-1`, `ID-2` and so on. Move one with `set-event --merge`, and cancel one with
-            `cancel-event`.]],
+            The events get the IDs `ID-1`, `ID-2` and so on. Reschedule an event with `set-event --merge`, and cancel it
+            with `cancel-event`.]],
         args = { ID,
             { "dates", "string", many = true, optional = true, meta = "TIME", help = "such as '2027-03-05 19:30'" } },
         options = {

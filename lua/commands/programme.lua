@@ -161,7 +161,7 @@ return {
         summary = "List the upcoming dates with their prices and availability",
         example = "programme --limit 20",
         description = [[Lists the events that are not over, in the order of their start, with the state of their online
-            sale. Events without a start come last. Days and months are those of each event's time zone.
+            sale. Events without a start come last. Filters by day or month use each event's own time zone.
 
             Only operators see drafts, and closed events that belong to no production.]],
         options = {

@@ -31,11 +31,11 @@ return {
         summary = "Answer the questions of an order",
         example = "set-answers 7H2K '{}'",
         description = [[Stores answers to the questions of a held or booked order. Each member of the JSON object
-            answers one question, and null removes an answer. The member `tickets` is a list with one such object for
-            each ticket, in the order of `seats`. Other answers stay as they are.
+            answers one question, and null removes an answer. The member `tickets` is a list with one object of answers
+            for each ticket, in the order of `seats`. Other answers stay as they are.
 
-            A hold is evaluated by the rules and priced again, so the response has the total that the answers lead to.
-            The price of a booked order does not change.]],
+            If the order is a hold, the rules are checked and the price is calculated again, so the response shows the
+            total with the new answers. The price of a booked order does not change.]],
         args = {
             { "order", "order", help = "the order's ID" },
             { "answers", "json", help = [[the answers, such as {"note":"late","tickets":[{"meal":"fish"}]}]] },
@@ -56,7 +56,7 @@ return {
         summary = "List the forms that the shop shows to guests",
         example = "guest-forms 1",
         description = [[Lists the commands that guests can run from an event's page, with the fields of their forms.
-            With `--order`, it lists those on the page of that order instead.]],
+            With `--order`, it lists the commands on that order's page instead.]],
         args = { EVENT },
         options = { { "order", "order", help = "list the forms for this order" } },
         guest = { args = { "event", "order" }, order = "order" },
@@ -68,8 +68,8 @@ return {
         since = "0.3.0", response = "ShopFeatures",
         summary = "List what the enabled plugins offer in the shop",
         example = "shop-features",
-        description = [[Lists the `shop` section of each enabled plugin that has one. The shop uses it to offer payment
-            methods, and to know whether tickets are mailed.]],
+        description = [[Lists the `shop` section of each enabled plugin that has one. The shop uses this command to
+            offer payment methods, and to know whether tickets are mailed.]],
         guest = { access = "public" },
         run = function(tx) return require("engine.plugin_shop").list(tx, require("engine.plugin_runner").shop) end,
     },

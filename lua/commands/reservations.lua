@@ -81,7 +81,7 @@ return {
         summary = "Reserve seats until a date, unpaid",
         example = "reserve 1 ann A1 A2 --until 2027-05-01 --name Ann",
         description = [[Holds seats until a deadline, which may be later than `hold_max` allows, for example for a
-            customer on the phone. When the customer pays, book the order with `collect`. Otherwise it expires
+            customer on the phone. When the customer pays, book the order with `collect`. Otherwise the order expires
             at the deadline like any hold. `extend --until` changes the deadline.]],
         args = {
             EVENT,
@@ -116,7 +116,7 @@ return {
         summary = "Run one step of cancel-event",
         example = "cancel-orders 1",
         description = [[Closes the event and cancels up to 200 of its orders in one transaction. `cancel-event` repeats
-            this command until `done` is true, and describes what happens to the orders.]],
+            this command until `done` is true. See `cancel-event` for what happens to the orders.]],
         args = { EVENT },
         options = { { "after", "string", meta = "ORDER", help = "the `after` of the previous step's response" } },
         errors = { NOTFOUND = "The event does not exist." },

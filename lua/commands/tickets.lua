@@ -63,7 +63,7 @@ return {
         since = "0.3.0", response = "FoundTicket",
         summary = "Find the order and the seat of a ticket code",
         example = "ticket HF9F9-ZR5BX-Z3PSX-4VPZA",
-        description = [[Looks up a code as `scan` does, without admitting anyone.]],
+        description = [[Looks up a ticket code as `scan` does, without admitting anyone.]],
         args = { { "code", "string", help = "the ticket's code" } },
         guest = { args = { "code" }, access = "operator" },
         errors = {

@@ -137,8 +137,9 @@ return {
             party fits gets a hold that lasts for the policy's `wait_ttl`. If seats are available immediately, the
             response is that hold instead of a position in line.
 
-            To poll, repeat the request with the same `--request` ID. The response is the current position, and later
-            the order with `"waiting": false`.]],
+            To poll, repeat the request with the same `--request` ID. While the customer waits, the response has the
+            position in line. Once the customer has been offered seats, the response is the held order with
+            `"waiting": false`.]],
         args = {
             { "event", "event", help = "the event's ID" },
             { "customer", "customer", help = "the customer's ID, which you choose" },

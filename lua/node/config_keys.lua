@@ -100,7 +100,8 @@ local guest_limits = types.record {
         help = "The number of seats per hour that guests book without `web.checkout`." },
     { "changes", types.integer(1, 1000000), default = 600,
         help = "The number of requests per minute that change something." },
-    { "codes", types.integer(1, 1000), default = 40, help = "The number of different codes in ten minutes." },
+    { "codes", types.integer(1, 1000), default = 40,
+        help = "The number of different codes, such as vouchers, that guests may try in ten minutes." },
     { "streams", types.integer(1, 1000000), default = 200, help = "The number of open streams." },
 }
 
@@ -112,7 +113,8 @@ local web = types.record {
     { "names", types.list(types.text("host name", "^[%w%.%-_]+$", "write tickets.example, without a port")),
         help = "Host names accepted in the `Host` header, in addition to IP addresses, `localhost` and the hosts "
             .. "in `nodes`. Other names get status 421." },
-    { "origins", types.list(origin), help = "Other sites whose pages may call the API. They get CORS headers." },
+    { "origins", types.list(origin),
+        help = "Other sites whose pages may call the API. Responses to those sites have CORS headers." },
     { "files", types.string,
         help = "A folder whose files override or add to the built-in files under `/page/`.",
         reload = "An edited file is served at the next page load." },
@@ -168,7 +170,7 @@ local user = types.with_short_form("table", types.record {
 }, expand_staff_role)
 
 local CA = { "ca", types.string, show = false, default_text = "the system's certificate authorities",
-    help = "A PEM file with the certificate authority that is trusted for this URL." }
+    help = "A PEM file with the certificate authority to trust when connecting to this server." }
 
 local outgoing = types.with_short_form("URL or table", types.record {
     { "url", outgoing_url, required = '"https://hooks.example"', help = "An origin or a URL prefix." },
@@ -231,10 +233,10 @@ local function unless_empty(t) return t and next(t) and t or nil end
 ---@type ConfigKey[]
 return {
     { "extends", types.string, show = false,
-        help = "The name of another profile. Its top-level keys apply wherever this profile has none." },
+        help = "The name of another profile. This profile inherits every top-level key that it does not set." },
     { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
-        help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects one, counting from 0. The "
-            .. "first one bootstraps a new cluster.",
+        help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "
+            .. "counting from 0. The first node bootstraps a new cluster.",
         reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
     { "data", types.string, default_text = "`\"data\"`",
         help = "The parent of the data directories. A node stores its data in `DATA/PROFILE/ADDRESS`." },
@@ -246,7 +248,8 @@ return {
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
     { "lua", types.string, shared = true,
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
-            .. "and transaction commands. Every `book` and `hold` then runs its Lua, which costs about 2 µs more." },
+            .. "and transaction commands. Setting this key disables the C fast path of `book` and `hold`, so each "
+            .. "call takes about 2 µs longer." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
@@ -259,7 +262,7 @@ return {
         help = "How long requests can be debugged and rehearsed. A node also writes a snapshot at this interval." },
     { "replay_bytes", types.integer(1 << 16, 1 << 34),
         default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set",
-        help = "The most log from before the newest snapshot that a node keeps, in memory, for `replay_window`." },
+        help = "The memory limit for log entries from before the newest snapshot, kept for `replay_window`." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
         default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,

@@ -43,9 +43,9 @@ function usher.each(name, arguments) end
 
 -- ---- Hooks, timers and checks ----
 
---- Registers a handler for a hook. The handler receives one event at a time. Its queue holds 1,000 events or 8 MiB,
---- and further events are dropped. The next payload that is delivered then has the number of dropped events in the
---- field `missed`.
+--- Registers a handler for a hook. The handler receives one event at a time. Each handler's queue holds 1,000 events or
+--- 8 MiB, and further events are dropped. The next payload that is delivered then has the number of dropped events in
+--- the field `missed`.
 ---
 --- | Hook | Runs when | Payload |
 --- |---|---|---|
@@ -63,8 +63,8 @@ function usher.each(name, arguments) end
 function on(name, f, options) end
 
 --- Registers the handler for the [durable jobs](../guides/jobs.md) that the policy or a script enqueues with this name.
---- The leader calls it at least once for each job, for up to 8 jobs at a time. If it raises an error, returns
---- `nil, message` or runs for 60 seconds, the job is attempted again later.
+--- The leader calls the handler at least once for each job, for up to 8 jobs at a time. If the handler raises an error,
+--- returns `nil, message` or runs for 60 seconds, the job is attempted again later.
 ---@param name string The job's name, as passed to `tx:enqueue`.
 ---@param f fun(job: RunningJob) The handler.
 function on_job(name, f) end
@@ -78,11 +78,13 @@ function on_job(name, f) end
 ---@field attempt integer The number of recorded failures plus 1.
 local RunningJob = {}
 
---- Makes the job dead when the handler returns, because another attempt would fail too.
+--- Marks the job as dead when the handler returns, so that it is not retried. Call this method when another attempt
+--- would fail too.
 ---@param reason? string The error that `jobs` shows.
 function RunningJob:give_up(reason) end
 
---- Replaces the job with a later one when the handler succeeds. The new job has the same data and key, and a new ID.
+--- Schedules the job to run again after a delay, if the handler succeeds. The new job has the same data and key, and a
+--- new ID.
 ---@param delay integer|string Milliseconds, or a duration such as `"30s"`.
 function RunningJob:repeat_after(delay) end
 
@@ -199,7 +201,7 @@ function log.error(...) end
 -- ---- Files and HTTP ----
 
 --- Appends text to a file in the folder `files/` of the node's data directory. The file is rotated when it reaches
---- `script_file_bytes`. It is not synced, so the text may be lost in a power failure.
+--- `script_file_bytes`. The file is not synced to disk, so the text may be lost in a power failure.
 ---@param file string The file's name, which consists of letters, digits, `.`, `_` and `-`.
 ---@param text string The text to append.
 ---@return true|nil done True once the text is written, or nil on failure.
@@ -373,14 +375,15 @@ function script.arguments(declaration) end
 ---@return BatchFailure[] failures The commands that were rejected.
 function script.batch(commands, on_result) end
 
---- Shows a progress bar on standard error. It is redrawn only when it grows, so it can be called for every row.
+--- Shows a progress bar on standard error. The bar is redrawn only when it grows, so you can call this function for
+--- every row.
 ---@param done number The amount of work that is done.
 ---@param total number The whole amount.
 ---@param text? string The text after the numbers.
 function script.progress(done, total, text) end
 
---- Parses a CSV file whose header may follow a title. It ends the script with `BADARG` if the file is malformed, or if
---- a required cell is missing.
+--- Parses a CSV file, skipping any title lines above the header row. The function ends the script with `BADARG` if the
+--- file is malformed, or if a required cell is missing.
 ---@param text string The contents of the file.
 ---@param required string[] The columns that every row must fill in.
 ---@return table<string, string>[] rows The cells by column name, in lower case and with `_` in place of spaces and

@@ -201,7 +201,7 @@ return {
         name = "get-node-status", access = "operator", response = "ClassicStatus",
         summary = "Show this node's status with the classic field names (see status)",
         example = "get-node-status",
-        description = "Returns the status of the node that receives the command, as the older console named it.",
+        description = "Returns the status of the receiving node, with the field names of the older console.",
         run = get_node_status,
     },
 }

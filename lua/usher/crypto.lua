@@ -8,9 +8,9 @@ local native = require("engine.codecs").crypto
 
 local M = {}
 
---- A key or password from the profile. Printing it shows only its name, and it cannot be stored or encoded as JSON.
---- This module, `mail` and the headers and body of `http` accept it in place of a string. Joining it to a string, as in
---- `"Bearer " .. secret`, gives another secret.
+--- A key or password from the profile. Printing a secret shows only its name, and a secret cannot be stored or encoded
+--- as JSON. This module, `mail` and the headers and body of `http` accept a secret in place of a string. Joining a
+--- secret to a string, as in `"Bearer " .. secret`, gives another secret.
 ---@class Secret
 
 --- Returns the SHA-256 hash of the data.

@@ -6,13 +6,13 @@
 ---
 --- - `{{name}}` or `{{order.price}}` inserts a value. A missing value is an error, unless you write `{{name?}}`.
 --- - `{{#name}}...{{/name}}` repeats for each item of a list, or renders once for any other value except `nil`, `false`
----   and `""`. Inside, names are looked up in the item first, and `{{.}}` is the item itself.
---- - `{{^name}}...{{/name}}` renders only if the same section with `#` would not.
+---   and `""`. Inside such a section, names are looked up in the item first, and `{{.}}` is the item itself.
+--- - `{{^name}}...{{/name}}` renders only if `name` is `nil`, `false`, `""` or an empty list.
 --- - `{{! text }}` is a comment.
 ---
 --- Escaping protects a value only in text and in quoted attributes. A template is therefore rejected if it has a value
---- anywhere else, such as in a script, a style or an `onclick` attribute. In an attribute that holds a URL, a scheme
---- other than `http`, `https`, `mailto`, `tel` or `cid` makes the link `#`.
+--- anywhere else, such as in a script, a style or an `onclick` attribute. In an attribute that holds a URL, the URL is
+--- replaced by `#` if it has a scheme other than `http`, `https`, `mailto`, `tel` or `cid`.
 local M = {}
 
 local ENTITIES = { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;", ['"'] = "&quot;", ["'"] = "&#39;" }

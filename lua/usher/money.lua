@@ -8,7 +8,7 @@ local exponents = require "engine.currencies"
 local M = {}
 
 --- Returns the number of decimal places of a currency: 2 for EUR, 0 for JPY, 3 for KWD. A code that ISO 4217 does not
---- list is assumed to have two. Without a currency, amounts are plain numbers and the result is 0.
+--- list is assumed to have two decimal places. Without a currency, amounts are plain numbers and the result is 0.
 ---@param currency? string An ISO 4217 code, in capital letters.
 ---@return integer places The number of decimal places.
 function M.exponent(currency)

@@ -1,5 +1,5 @@
---- The module `usher.payments` turns a description of a payment provider into a plugin. The plugin has the shop's
---- routes, the webhook, polling, refunds and reconciliation, so a provider only translates between Usher and its API.
+--- The module `usher.payments` turns a description of a payment provider into a plugin. The module implements the
+--- shop's routes, the webhook, polling, refunds and reconciliation, so your code only has to call the provider's API.
 --- [Add a payment provider](../guides/write-provider.md) is the guide.
 ---
 ---     return plugin(require("usher.payments").definition {
@@ -49,7 +49,8 @@ local M = {}
 ---@field webhook_url string Where the provider reports changes.
 ---@field starts_at? integer When the earliest event of the orders starts.
 
---- A checkout that a provider has created. To reject the payment instead, return nil and a message for the buyer.
+--- A checkout that a provider has created. To reject the payment instead, make `start` return nil and a message for the
+--- buyer.
 ---@class StartedCheckout
 ---@field reference string The provider's ID of the checkout.
 ---@field url? string The page on which the buyer pays.

@@ -9,15 +9,15 @@ local lists = require "engine.price_lists"
 
 local M = {}
 
---- Returns the price of one place in the list of its production. It rejects the request if the list has no such ticket,
---- or if a guest asks for a type that is for staff only.
+--- Returns the price of one seat or standing place from its production's price list. The function rejects the request
+--- if the list has no such ticket, or if a guest asks for a type that is for staff only.
 ---@param tx Tx The transaction.
 ---@param ask Ask The request.
 ---@param place Place One of the request's places.
 ---@return integer price The price in minor units.
 function M.price(tx, ask, place) return lists.price(tx, ask, place) end
 
---- Returns the fees and taxes in the list of an event's production.
+--- Returns the fees and taxes from the price list of an event's production.
 ---@param tx Tx The transaction.
 ---@param ask Ask The request.
 ---@param event Event The event.

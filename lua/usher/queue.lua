@@ -10,13 +10,14 @@
 --- The command `place EVENT CUSTOMER` reports how many customers are ahead. Clients should poll it every few seconds,
 --- because these calls also advance the queue.
 ---
---- The rule rejects customers who have not been admitted, and those whose time has run out. The latter can join again
---- at the back. The rule also applies to `wait`, with no exempt roles, so that the waiting list cannot be used to skip
---- the queue. A customer who joined the waiting list while admitted is still offered seats later.
+--- The rule rejects customers who have not been admitted, and those whose time has run out. A customer whose time has
+--- run out can join again at the back of the queue. The rule also applies to `wait`, with no exempt roles, so that the
+--- waiting list cannot be used to skip the queue. A customer who joined the waiting list while admitted is still
+--- offered seats later.
 ---
---- At most `rate` customers are admitted in each minute, even after idle minutes. Twice as many can therefore be
---- admitted within seconds, around the start of a new minute. Removing an event deletes its queue, and `forget` removes
---- a customer from all queues.
+--- At most `rate` customers are admitted in each minute, even after idle minutes. The limit applies to each minute
+--- separately, so up to twice `rate` customers can be admitted within a few seconds around the start of a new minute.
+--- Removing an event deletes its queue, and `forget` removes a customer from all queues.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local helpers = require "engine.order_helpers"

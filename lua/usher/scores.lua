@@ -4,7 +4,8 @@
 ---     return policy { best = { score = require("usher.scores").focal { y = 6 } } }
 ---
 --- You can also use your own function. It receives the seats of a block and returns a number, and the highest number
---- wins. It is called for the first 1,000 blocks, starting from the front row and from the middle of each row.
+--- wins. Your function is called for the first 1,000 blocks, starting from the front row and from the middle of each
+--- row.
 local M = {}
 
 --- Prefers front rows, and the middle of each row. This is the default.
@@ -27,7 +28,8 @@ function M.focal(point)
     return { by = "focal", x = point.x, y = point.y }
 end
 
---- Prefers the run of free seats that leaves the fewest seats over. This keeps long runs available for large parties.
+--- Prefers the smallest run of adjacent free seats that fits the party. This ranking keeps long runs available for
+--- large parties.
 ---@return Score score The ranking.
 function M.tight() return { by = "tight" } end
 

@@ -1,5 +1,5 @@
 --- The module `usher.tickets` tells the commands of policies and plugins which tickets have been used at the door,
---- and what a ticket prints for a seat.
+--- and how a seat is named on a ticket.
 ---
 ---     local tickets = require "usher.tickets"
 ---     if next(tickets.used(tx, order)) then deny "A ticket of this order has been used." end

@@ -78,8 +78,8 @@ end
 
 local DEFAULT_PORTS = { http = 80, https = 443 }
 
---- Splits an `http` or `https` URL into its parts. It rejects credentials, spaces and backslashes, with which a URL can
---- appear to name another host than it does.
+--- Splits an `http` or `https` URL into its parts. The function rejects a URL with credentials, spaces or backslashes,
+--- because they can disguise the real host.
 ---@param text string The URL.
 ---@return Url|nil url The parts, or nil if the URL is invalid.
 ---@return string? message The error message.

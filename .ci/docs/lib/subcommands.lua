@@ -133,8 +133,9 @@ return {
     },
     {
         name = "plugin check", since = "0.3.0", usage = "plugin check PLUGIN",
-        description = "Loads a plugin on your machine and shows what it asks for, or reports an error with its file "
-            .. "and line. It needs no cluster. The other verbs are described under [`plugin`](#plugin).",
+        description = "Loads a plugin on your machine and shows the permissions that it requests, or reports an "
+            .. "error with its file and line. It needs no cluster. "
+            .. "The other verbs are described under [`plugin`](#plugin).",
         options = { { "PLUGIN", "A folder with `plugin.lua`, or the name of a plugin that is shipped with Usher." } },
         example = "usher plugin check blocklist",
     },
@@ -189,8 +190,8 @@ return {
     },
     {
         name = "recover", since = "0.1.0", usage = "recover DATADIR [OTHER-DATADIR...] [--yes]",
-        description = "Turns a stopped survivor into a new one-node cluster after a majority of the nodes is lost for "
-            .. "good. Bookings that only the lost nodes had stored are gone. Read "
+        description = "Turns a surviving node, which must be stopped, into a new one-node cluster after a majority of "
+            .. "the nodes is lost for good. Bookings that only the lost nodes had stored are gone. Read "
             .. "[the recovery guide](../guides/recover.md) first.",
         options = {
             { "DATADIR", "The survivor's data directory." },

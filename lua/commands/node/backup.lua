@@ -8,9 +8,9 @@ return {
         since = "0.1.0", response = "Backup",
         summary = "Write a backup of the cluster's data to a file",
         example = "backup monday.usher",
-        description = [[Writes one file with everything that was acknowledged before the command started. Any node can
-            do this while it serves requests. An existing file is never overwritten. `usher restore` creates a new
-            cluster from the file.
+        description = [[Writes a backup file that includes every write acknowledged before the command started. Any node
+            can make a backup while it serves requests. An existing file is never overwritten. `usher restore` creates a
+            new cluster from the file.
 
             On the command line and in the console, the file is written on your machine. Over HTTP or RESP and from
             scripts, it is written to `backups/` in the node's data directory.]],

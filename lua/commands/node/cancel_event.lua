@@ -48,8 +48,8 @@ return {
         example = "cancel-event 1",
         description = [[Closes the event, sets its attribute `cancelled`, deletes its waiting list, and cancels all of
             its orders. Everything that was paid for its tickets, including non-refundable fees, is recorded as a refund
-            that is owed. List those with `ledger --owed`. The event and its orders stay readable, and an order that
-            spans several events keeps its other seats.
+            that is owed. List the owed refunds with `ledger --owed`. The event and its orders stay readable, and an
+            order that spans several events keeps its other seats.
 
             The `cancel` hooks run, but cannot prevent a cancellation. The work is done in short transactions, so other
             events keep selling. If the command is interrupted, run it again.]],
@@ -63,8 +63,8 @@ return {
         since = "0.3.0", response = "ProductionCancelled",
         summary = "Call off the remaining dates of a production",
         example = "cancel-production hamlet",
-        description = [[Runs `cancel-event` for each date of the production that has not started. Earlier dates keep
-            their orders. If the command is interrupted, run it again.]],
+        description = [[Runs `cancel-event` for each date of the production that has not started. Dates that have
+            already started keep their orders. If the command is interrupted, run it again.]],
         args = { { "id", "string", help = "the production's ID" } },
         errors = { NOTFOUND = "The production does not exist." },
         run = cancel_production,

@@ -61,7 +61,7 @@ return {
         summary = "Show the status of this node or of all nodes",
         example = "status --cluster",
         description = [[Shows the role, log position, version and active policy of the node that receives the command.
-            It works without a majority.]],
+            The command works even if no majority of the nodes is reachable.]],
         options = {
             { "cluster", "bool", help = "list every member, with the status that it last reported to this node" },
         },

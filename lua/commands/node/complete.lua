@@ -343,7 +343,7 @@ return command {
     summary = "List the completions for a console line",
     example = "complete 'hold 1 ann A'",
     description = [[Returns what the console offers when you press Tab: commands, options, events, seats, orders and so
-        on. It only offers what the user is allowed to see.]],
+        on. The result includes only what the user is allowed to see.]],
     args = { { "line", "string", help = "the line up to the cursor" } },
     run = function(_, req) return complete(req.line) end,
 }

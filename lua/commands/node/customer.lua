@@ -81,8 +81,9 @@ return command {
     summary = "Show all orders of the person who made an order",
     example = "customer 7H2K",
     description = [[Finds the customer IDs that belong to the same person as an order, and lists up to 200 of their
-        orders. Orders belong to one person if they have the same email address. If the given order has none, they need
-        the same name and phone number. To erase the person, run `forget` for each of the customer IDs.]],
+        orders. Orders belong to one person if they have the same email address. If the given order has no email
+        address, orders are matched by name and phone number instead. To erase the person, run `forget` for each of the
+        customer IDs.]],
     args = { { "order", "string", meta = "ORDER", help = "the ID of any of the person's orders" } },
     errors = { NOTFOUND = "The order does not exist." },
     run = customer,

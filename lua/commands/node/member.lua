@@ -217,8 +217,8 @@ local remove = command {
     since = "0.1.0", response = "MemberChange|QuorumForecast[]",
     summary = "Remove a node from the cluster",
     example = "remove-node localhost:6003",
-    description = [[Removes a member. If it is the leader, it transfers leadership first. Afterwards, stop the node and
-        remove it from the profile. The last voter can never be removed.]],
+    description = [[Removes a member. If that member is the leader, it transfers leadership first. Afterwards, stop the
+        node and remove it from the profile. The last voter can never be removed.]],
     args = {
         { "address", "node", meta = "ADDR", complete = complete_member,
             help = "the member's address, as listed by `nodes`" },
@@ -261,8 +261,8 @@ local replace = command {
     since = "0.1.0", response = "MemberChange|QuorumForecast[]",
     summary = "Replace a member with a new node",
     example = "replace-node localhost:6002 localhost:6003",
-    description = [[Adds a new node and removes an old one. If a node has lost its data directory, start it empty and
-        give its address twice.]],
+    description = [[Adds a new node and removes an old one. If a node has lost its data directory, start it with an
+        empty one, and pass its address as both OLD and NEW.]],
     args = {
         { "old", "node", meta = "OLD", complete = complete_member,
             help = "the old member's address, as listed by `nodes`" },
@@ -358,9 +358,9 @@ local drain = command {
     since = "0.1.0", response = "Drain",
     summary = "Prepare this node for a restart",
     example = "drain",
-    description = [[Makes the node transfer leadership, stop accepting new work and report that it is not ready. It
-        stays drained until it restarts or receives `drain off`. If no other voter can lead, the node remains the leader
-        and the response says so.]],
+    description = [[Makes the node transfer leadership, stop accepting new work and report that it is not ready. The
+        node stays drained until it restarts or receives `drain off`. If no other voter can lead, the node remains the
+        leader and the response says so.]],
     args = {
         { "state", "one_of", choices = { "on", "off" }, default = "on",
             help = "`on` to drain the node, `off` to resume" },

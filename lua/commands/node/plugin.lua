@@ -104,10 +104,10 @@ return command {
     since = "0.3.0", response = "PluginListEntry[]|PluginDetails|PluginChange|string",
     summary = "Install, configure, roll back and remove plugins",
     example = "plugin list",
-    description = [[Manages the cluster's plugins. `check` loads a plugin and shows what it asks for, and `install`
-        installs or upgrades it. `list` and `show` describe the installed plugins. `set` changes settings. `disable`
-        turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and `remove`
-        uninstalls a plugin.
+    description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
+        and `install` installs or upgrades it. `list` and `show` describe the installed plugins. `set` changes settings.
+        `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
+        `remove` uninstalls a plugin.
 
         On the command line and in the console, a bundle is the path of a folder. Over HTTP or RESP and from scripts,
         it is a JSON object that maps paths to their text. A plugin that is shipped with Usher is installed by name.]],

@@ -369,7 +369,8 @@ return command {
         `diff` compares two. `check` compiles a policy, and `test` runs its specs. `rehearse` replays recent requests
         against a policy and reports what would change, and `profile` replays them to find its most expensive lines.
         `deploy` activates a policy, and `rollback` restores an earlier one. `requests` lists recent requests, and
-        `debug` steps through one of them. Both run in the client, which copies the data with `download`.
+        `debug` steps through one of them. `requests` and `debug` run in the client, which first copies the recorded
+        requests from a node with `download`.
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
         from scripts, it is a JSON object that maps file names to their text, and `test`, `requests` and `debug` are

@@ -276,9 +276,9 @@ return {
         since = "0.3.0", response = "(Takings|More)[]|string",
         summary = "Report the money received and refunded, by day, user and method",
         example = "takings --from 2026-05-01 --to 2026-05-31 --zone Europe/Berlin",
-        description = [[Adds up the ledger's payments and refunds in a period, separately for each currency. An unpaid
-            order counts when it is paid, and a refund counts when it is made. The report includes orders and events
-            that have since been deleted.]],
+        description = [[Adds up the ledger's payments and refunds in a period, separately for each currency. Each
+            payment and refund is counted at the time when it was made, not at the time of the booking. The report
+            includes orders and events that have since been deleted.]],
         options = options_of(TAKINGS, { "method", "string", help = "only this payment method" }),
         errors = ERRORS,
         run = report(TAKINGS),
@@ -290,8 +290,9 @@ return {
         summary = "Report the tickets sold, by event, category and ticket type",
         example = "sales --from 2026-01-01 --by event,category",
         description = [[Adds up the tickets that were booked in a period, whether or not they are paid, separately for
-            each currency. A cancellation is subtracted at the time of the cancellation. Fees, taxes and discounts are
-            in a row without a category or type. The report includes orders and events that have since been deleted.]],
+            each currency. Cancelled tickets are subtracted in the period in which they were cancelled. Fees, taxes and
+            discounts are in a row without a category or type. The report includes orders and events that have since
+            been deleted.]],
         options = options_of(SALES),
         errors = ERRORS,
         run = report(SALES),

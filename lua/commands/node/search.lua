@@ -76,8 +76,8 @@ return command {
     example = "search ann --limit 10",
     description = [[Searches all orders of all events, including those that have ended, and lists the newest first.
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
-        the order's ID. Case, accents, apostrophes and the order of the words do not matter. A valid ticket code
-        finds its order, whichever event is given.
+        the order's ID. Case, accents, apostrophes and the order of the words do not matter. A search for a valid ticket
+        code finds the ticket's order, even if `--event` names another event.
 
         The search text is never logged, and `monitor` does not show it.]],
     args = { { "text", "string", many = true, meta = "WORD", help = "the words to search for" } },

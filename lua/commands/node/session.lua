@@ -40,7 +40,7 @@ return {
         summary = "List the definitions of all commands",
         example = "commands",
         description = [[Returns every command with its arguments, including the commands of the policy and of node
-            scripts. It is meant for programs; people can use `help`.]],
+            scripts. This command is meant for programs; people can use `help`.]],
         run = function() return node.commands() end,
     },
 }

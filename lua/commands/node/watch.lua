@@ -92,8 +92,9 @@ return command {
     since = "0.1.0", console_only = true,
     summary = "Show seats as they change",
     example = "watch 1",
-    description = [[With an event, draws its seat map and updates it until you press Ctrl-C. Without one, prints a line
-        for each change at any event. It shows only seats and their status, never customers or orders.
+    description = [[With EVENT, the command draws that event's seat map and updates it until you press Ctrl-C. Without
+        EVENT, the command prints a line for each seat change at any event. The output shows only seats and their
+        status, never customers or orders.
 
         Programs can use `SUBSCRIBE event:ID` over RESP, or `GET /v1/events/ID/stream` over HTTP.]],
     args = { { "event", "event", optional = true, help = "the event whose map to show; defaults to all events" } },

@@ -55,7 +55,7 @@ return command {
     summary = "Show, retry or test webhook deliveries",
     example = "webhooks --retry shop",
     description = [[Lists the profile's webhooks, how many messages are waiting for each, and the result of the last
-        attempt. Any node can become the sender, so run `--test` against each node.]],
+        attempt. Any node can become the leader and send the webhooks, so run `--test` on each node.]],
     options = {
         { "retry", "string", meta = "NAME", help = "send the waiting messages now, even if the receiver returned 410" },
         { "test", "string", meta = "NAME", help = "send a message of type `test` from this node" },

@@ -48,8 +48,9 @@ function M.max_per_customer(n, spec)
     }
 end
 
---- Limits the number of places that one order can have at an event. A hold is evaluated again when it is confirmed,
---- because it may have released places. A move is evaluated if it changes the number of places at the event.
+--- Limits the number of places that one order can have at an event. The rule is checked again when a hold is confirmed,
+--- because the customer may have released some places. A move is evaluated if it changes the number of places at the
+--- event.
 ---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number must be
 --- between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold may have any size, and the limits
 --- apply only when it is booked.

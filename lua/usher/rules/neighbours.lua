@@ -93,8 +93,8 @@ function M.no_orphans(spec)
     }
 end
 
---- Requires a minimum distance between the seats of different customers. The customer's own seats, in any order, and
---- blocked seats are ignored.
+--- Requires a minimum distance between the seats of different customers. The rule ignores blocked seats, and seats in
+--- any of the same customer's orders.
 ---@param d number The minimum distance, in the units of the chart's coordinates. If the chart has no coordinates, one
 --- seat or one row is one unit.
 ---@param spec? { same_row?: boolean, exempt?: string[] } With `same_row`, only seats in the same row count, and the

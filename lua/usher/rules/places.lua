@@ -17,9 +17,9 @@ local M = {}
 --- accessible seats are sold to everyone, such as `"-2h"`.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
---- Reserves accessible seats for one ticket type, as in `A1=wheelchair`. Companion seats can be bought only in the same
---- order as such a ticket. A hold is evaluated again when it is confirmed, because it may have released the wheelchair
---- ticket.
+--- Reserves accessible seats for one ticket type, as in `A1=wheelchair`. Companion seats can be bought only together
+--- with a ticket of that type, in one order. The rule is checked again when a hold is confirmed, because the customer
+--- may have released the wheelchair seat.
 ---@param spec? AccessibleSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)
@@ -131,7 +131,8 @@ local function has_area(channel, area)
     return false
 end
 
---- A sales channel for `rules.channels`. It needs `keys` or `roles`, and `seats`, `sections` or `categories`.
+--- A sales channel for `rules.channels`. A channel must specify who may buy, with `keys` or `roles`. It must also
+--- specify which seats it covers, with `seats`, `sections` or `categories`.
 ---@class Channel
 ---@field keys? string[] Codes that give access to the channel. A client passes one with `--code`.
 ---@field roles? string[] Roles that give access to the channel.
@@ -179,7 +180,8 @@ end
 -- ---- Tables ---------------------------------------------------------------------------
 
 --- Requires an order with a seat at a table to include all seats at that table. Seats that are not at a table are
---- unaffected. A hold is evaluated again when it is confirmed, because it may have released part of a table.
+--- unaffected. The rule is checked again when a hold is confirmed, because the customer may have released part of a
+--- table.
 ---@param spec? { shared?: string[], exempt?: string[] } `shared` lists the tables that are sold seat by seat.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.whole_tables(spec)
@@ -214,10 +216,10 @@ end
 -- ---- Sections -------------------------------------------------------------------------
 
 --- Opens sections for sale one after another. A section opens when each earlier section is either full enough or has no
---- block left for the party.
+--- block of free seats that is large enough for the request.
 ---
---- Releases are not evaluated. A customer can therefore hold seats for a party that is too large for the earlier
---- sections, and then release some of them.
+--- The rule is not checked when seats are released. A customer can therefore hold seats for a party that is too large
+--- for the earlier sections, and then release some of them.
 ---@param spec { at: number, sections?: string[], exempt?: string[] } `at` is the percentage of a section's seats that
 --- must be held or booked, ignoring blocked seats. `sections` gives the order, and defaults to chart order. Sections
 --- that are not listed are always open.

@@ -8,8 +8,9 @@ local json = core.json
 local M = { json = json }
 
 --- A test fixture with its own charts, events, orders and clock. `test.house` creates one. Its methods accept command
---- lines as you would type them in the console. In a command line, `$NAME` is the ID of the order that `house:play`
---- named NAME, or else of the last order of the customer NAME.
+--- lines as you would type them in the console. In a command line, `$NAME` stands for the ID of the order that a
+--- `house:play` script has named NAME. If there is no such order, `$NAME` stands for the ID of the customer NAME's last
+--- order.
 ---@class House
 ---@field now integer The fixture's current time. `house:pass` and `house:at` advance it.
 ---@field policy_version integer The version of the active policy. The default policy is version 0.
@@ -468,8 +469,8 @@ function House:grants(line, want)
     return response
 end
 
---- Asserts that a command is rejected. It runs as a dry run, so the state never changes. An `INTERNAL` error, which is
---- a bug in the policy, fails the test unless `want` has that code.
+--- Asserts that a command is rejected. The command runs as a dry run, so the state never changes. An `INTERNAL` error,
+--- which is a bug in the policy, fails the test unless `want` has that code.
 ---@param line string The command line.
 ---@param want? table|string The name of the rejecting rule, or a table with the expected `code`, `rule`, `seat`,
 --- `alternative`, and substrings of `message` and `hint`. The field `user` selects the user who sends the command.
@@ -523,7 +524,7 @@ end
 --- of these:
 ---
 --- - A command.
---- - `NAME = COMMAND`, which names the resulting order. For `split`, that is the new order.
+--- - `NAME = COMMAND`, which names the resulting order. For `split`, the name refers to the new order.
 --- - `pass 5m`, which advances the clock.
 --- - `as client box-office`, which sets the access level and roles for the following lines.
 ---@param script string The lines to run.

@@ -313,8 +313,9 @@ end
 --- Sends commands from random customers, and fails the test if a property is violated. The failure shows a short script
 --- that reproduces the violation with `house:play`.
 ---
---- The customers hold, book, use `best`, confirm, extend, wait, move, swap, split, release and cancel, and time passes.
---- Add other commands, such as `give`, with `actions`. `lua/policy/tour` has an example.
+--- The simulated customers send `hold`, `book`, `best`, `confirm`, `extend`, `wait`, `move`, `swap`, `split`, `release`
+--- and `cancel`, and the test also advances the clock. Add other commands, such as `give`, with `actions`.
+--- `lua/policy/tour` has an example.
 ---@param options PropertyOptions The property and the fixture.
 ---@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer } totals The
 --- numbers of steps, customers, successful and rejected commands, and fixtures used.

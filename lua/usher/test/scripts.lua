@@ -169,7 +169,8 @@ function House:script(script)
     if not ok then words.fail("the script does not load: " .. script_side.message(problem)) end
 end
 
---- Calls the handlers that node scripts have registered with `on`. The fixture never calls them automatically.
+--- Calls the handlers that node scripts have registered with `on`. The fixture never calls these handlers
+--- automatically.
 ---@param hook string The hook's name, such as `"commit"`.
 ---@param payload? table What the handlers receive.
 function House:fire(hook, payload)
@@ -214,7 +215,7 @@ end
 
 -- ---- Fakes ----
 
---- A request that a plugin or a script has sent with `http`. It shows the values of secrets.
+--- A request that a plugin or a script has sent with `http`. Secrets in the request appear as plain text.
 ---@class SentRequest
 ---@field method string The method.
 ---@field url string The whole URL.
@@ -237,7 +238,8 @@ end
 ---@field id? string The `id` that was passed to `mail`.
 ---@field message string The encoded message that the relay would receive.
 
---- Fakes a remote host. Requests to any other URL fail with `NOPERM`, as if the profile's `outgoing` lacked it.
+--- Fakes a remote host. Requests to any other URL fail with `NOPERM`, as if the profile's `outgoing` did not allow that
+--- URL.
 ---@param prefix string The start of the URLs, such as `"https://crm.example"`. The longest prefix wins.
 ---@param response? table|function A table with `status`, `headers` and `body`, or a function that receives a
 --- [SentRequest](#sentrequest) and returns one. It returns `nil, message` if the host cannot be reached. The default

@@ -79,7 +79,7 @@
 ---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
 --- own data, and returns true if there was any.
 
---- A fee, discount or tax that appears as a line of each order. It has either `price` or `percent`.
+--- A fee, discount or tax that appears as a line of each order. A charge has either `price` or `percent`.
 ---@class Charge: Closed
 ---@field text string The name on the bill, up to 60 bytes. It must be unique among the charges.
 ---@field price? integer A fixed amount. A negative amount is a discount.
@@ -92,7 +92,7 @@
 --- the order has another ticket.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
---- The argument of `rule`. It needs `seat`, `check` or both.
+--- The argument of `rule`. A rule needs a `seat` function, a `check` function or both.
 ---@class RuleSpec: Closed
 ---@field name? string The name that rejections and dry runs report.
 ---@field code? string The error code of a rejection. The default is `"DENIED"`.
@@ -155,8 +155,8 @@
 ---@class Request
 ---@field [string] any The value of the argument or option with this name.
 
---- The global `json`, which policies and scripts both have. Integers stay integers, null is nil, empty lists stay
---- lists, and keys are encoded in sorted order.
+--- The global `json`, which policies and scripts both have. The module preserves integers and empty lists, decodes JSON
+--- `null` as `nil`, and encodes object keys in sorted order.
 ---@class Json
 ---@field encode fun(value: any): string Encodes a value as JSON.
 ---@field decode fun(text: string): any, string?, string? Decodes JSON text. If the text is invalid, it returns nil, a

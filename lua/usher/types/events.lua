@@ -78,8 +78,9 @@ function Event:tables(options) end
 ---@return Section[] sections The sections, in chart order.
 function Event:sections() end
 
---- Picks one representative place for each category, for example to look up its price. That is the category's first
---- free seat, or else its first seat, or else an area.
+--- Picks one representative place for each category, for example to look up its price. The representative is the
+--- category's first free seat. If no seat is free, it is the first seat, and if the category has no seats, it is a
+--- standing area.
 ---@return (Seat|Area)[] samples One seat or area per category.
 function Event:samples() end
 

@@ -70,8 +70,8 @@ function Tx:events(after, limit) end
 ---@field backwards? boolean List the latest event first.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
---- Lists events by their start time. Events without one come last. The list is indexed, so past events do not slow it
---- down.
+--- Lists events by their start time. Events without a start time come last. The list is indexed, so past events do not
+--- slow it down.
 ---@param filter StartFilter Selects the events.
 ---@return Event[] events The events.
 function Tx:events_by_start(filter) end
@@ -141,12 +141,13 @@ function Tx:keys(prefix, after, limit) end
 ---@return string? key The key, or nil if there are fewer keys.
 function Tx:key_at(prefix, position) end
 
---- Sends a notification to the `commit` handlers of node scripts. They receive it after the log entry has committed.
+--- Sends a notification to the `commit` handlers of node scripts. The handlers receive the notification after the log
+--- entry has committed.
 ---@param name string The name of the notification.
 ---@param value? any Its data, which must be encodable as JSON.
 function Tx:emit(name, value) end
 
---- Adds a [durable job](../guides/jobs.md). The leader runs it at least once, after the transaction has committed.
+--- Adds a [durable job](../guides/jobs.md). The leader runs the job at least once, after the transaction has committed.
 ---@param name string The name that selects the job's handler. It consists of letters, digits, `_`, `-` and `.`.
 ---@param data? any What the handler receives as `job.data`. It must be encodable as at most 32 KiB of JSON.
 ---@param options? JobOptions When the job runs, and how often.
@@ -159,13 +160,13 @@ function Tx:enqueue(name, data, options) end
 ---@return table<string, true> codes The codes.
 function Tx:codes(order) end
 
---- Lists one of the request's codes under `codes_applied` in the response. Usher detects the codes that change a price
---- or a rule's decision, so this is needed only for a code that a hook acts on.
+--- Lists one of the request's codes under `codes_applied` in the response. Usher automatically lists the codes that
+--- change a price or a rule's decision, so call this method only for a code that a hook acts on.
 ---@param code string The code, as it was typed.
 function Tx:code_applied(code) end
 
---- Makes the rules evaluate requests as if they came with the given codes and from no user. Use it to carry out a
---- customer's earlier request during another client's command, as the waiting list does.
+--- Makes the rules evaluate requests as if they came with the given codes and from no user. Use this method to carry
+--- out a customer's earlier request during another client's command, as the waiting list does.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
@@ -178,7 +179,7 @@ function Tx:with_codes(codes, since) end
 ---@return any ... The function's results, or its error.
 function Tx:attempt(f, ...) end
 
---- Reports how much of its budget the command has used.
+--- Reports how much of its execution budget the current command has used.
 ---@return integer percent The percentage of the instruction limit or of the time limit, whichever is higher.
 function Tx:used() end
 
@@ -200,7 +201,8 @@ function Tx:confirm(order, options) end
 ---@return Order order The extended order.
 function Tx:extend(order, until_ms, options) end
 
---- Ends an order, or removes some of its places. The remaining places are priced again as a smaller party.
+--- Ends an order, or removes some of its places. The price of the remaining places is calculated again for the smaller
+--- order.
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
@@ -254,8 +256,9 @@ function Tx:ledger_page(filter) end
 ---@return Order order The order after the move.
 function Tx:reseat(order, seats, options) end
 
---- Exchanges seats between two orders. The rules evaluate both. Each order keeps its ticket types and is priced again
---- for its new seats. A held seat cannot move into a newer hold, because that would restart its time limit.
+--- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
+--- types and is priced again for its new seats. A held seat cannot move into a newer hold, because that would restart
+--- its time limit.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
@@ -274,7 +277,8 @@ function Tx:swap(one, seats, other, other_seats, options) end
 function Tx:give(order, customer, options) end
 
 --- Moves some of an order's places into a new order, without freeing them in between. The price and the payments are
---- divided, and the parts of a hold are then priced again. The rules for the verb `split` evaluate the request.
+--- divided between the two orders. If the order is a hold, both orders are then priced again. The rules for the verb
+--- `split` evaluate the request.
 ---@param order Order The order to split.
 ---@param seats SeatLike[] The places for the new order.
 ---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
@@ -282,22 +286,22 @@ function Tx:give(order, customer, options) end
 ---@return Order order The new order.
 function Tx:split(order, seats, options) end
 
---- Changes an order's price or metadata. The difference from the calculated price becomes a separate line, which is
---- kept when the order moves.
+--- Changes an order's price or metadata. The difference between the new price and the calculated price becomes a
+--- separate line of the bill, which stays when the order moves to other seats.
 ---@param order Order The order.
 ---@param changes { metadata?: string, price?: integer } The new metadata as JSON text, and the new price (0 or more).
 ---@return Order order The order after the change.
 function Tx:amend(order, changes) end
 
---- Replaces an order's contact details. `give` and `forget` erase them. It fails with `CONFLICT` while a node runs a
---- version before 0.3.0.
+--- Replaces an order's contact details. `give` and `forget` erase the contact details. The call fails with `CONFLICT`
+--- while a node runs a version before 0.3.0.
 ---@param order Order The order.
 ---@param contact Contact|nil The details, or nil to erase them.
 ---@return Order order The order after the change.
 function Tx:set_contact(order, contact) end
 
 --- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. `give`
---- and `forget` erase all answers. It fails with `CONFLICT` while a node runs a version before 0.3.0.
+--- and `forget` erase all answers. The call fails with `CONFLICT` while a node runs a version before 0.3.0.
 ---@param order Order The order.
 ---@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases
 --- them.
@@ -306,21 +310,21 @@ function Tx:set_contact(order, contact) end
 ---@return Order order The order after the change.
 function Tx:set_answers(order, answers, ticket_answers) end
 
---- Returns a field of an order's record, for the built-in commands.
+--- Returns an optional field of a stored order. This method is intended for the built-in commands.
 ---@param order Order The order.
 ---@param name string The field's name, such as `check_ins`.
 ---@return any value The field's rows.
 function Tx:order_field(order, name) end
 
---- Replaces a field of an order's record, for the built-in commands.
+--- Replaces an optional field of a stored order. This method is intended for the built-in commands.
 ---@param order Order The order.
 ---@param name string The field's name.
 ---@param value any The field's rows, or nil to delete it.
 ---@return Order order The order after the change.
 function Tx:set_order_field(order, name, value) end
 
---- Finds the ticket that a code identifies. The ID of an order stands for all of its places if the order was booked
---- before feature level 3 and has not been given away or reissued since.
+--- Finds the ticket that a code identifies. An order ID is accepted as a code for all of the order's tickets if the
+--- order was booked before feature level 3 and has not been given away or reissued since.
 ---@param code string A ticket's code as it was typed, or an order's ID.
 ---@return Order|nil order The order that has the ticket. The ticket is valid only if that order is booked.
 ---@return integer|string|nil position The ticket's position in `order.tickets`, or nil for an order's ID. Without an
@@ -332,8 +336,8 @@ function Tx:ticket(code) end
 ---@return Order order The same order.
 function Tx:reissue(order) end
 
---- Signs a key for the link `/orders/ID#KEY`, with which any browser can act as a guest of the shop. The key does not
---- expire, so send it only to that guest.
+--- Creates a signed key for the link `/orders/ID#KEY`. Any browser that opens the link can act as that guest in the
+--- shop. The key does not expire, so send it only to that guest.
 ---@param customer string The guest's customer ID.
 ---@return string|nil key The key, or nil if the customer is not a guest or the cluster is below feature level 3.
 function Tx:guest_key(customer) end
@@ -347,7 +351,8 @@ function Tx:block(seats, reason) end
 ---@param seats SeatLike[] The seats to unblock.
 function Tx:unblock(seats) end
 
---- Finds the best adjacent free seats that every rule allows and that have a price. It does not reserve them.
+--- Finds the best adjacent free seats that every rule allows and that have a price. The method does not reserve the
+--- seats.
 ---@param t BestOptions The event, the party size and further options.
 ---@return (Seat|Place)[]|nil seats The seats, or nil if none were found. A seat with a ticket type is a `Place`.
 ---@return string? reason If none were found, a message that explains why.
@@ -362,10 +367,10 @@ function Tx:judge(ask) end
 
 --- Finds alternatives close to a seat or an area.
 ---
---- For a seat, it returns up to 16 free blocks of adjacent seats in the same category, nearest first.
+--- For a seat, the method returns up to 16 free blocks of adjacent seats in the same category, nearest first.
 ---
---- For an area, it returns other areas of the event that have enough free places. Areas of the same category come
---- first, ordered by their distance in the chart's list. It examines at most a few hundred areas.
+--- For an area, the method returns other areas of the event that have enough free places. Areas of the same category
+--- come first, ordered by their distance in the chart's list. The search examines at most a few hundred areas.
 ---@param seat Seat|Area The starting point.
 ---@param count integer The number of places needed.
 ---@param options? NearOptions|integer For a seat, the search options. For an area, the maximum number of results.
@@ -411,7 +416,7 @@ function Tx:chart_plan(id) end
 function Tx:chart_remove(id) end
 
 --- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
---- and then by label. If any of them has no match, it is listed in `lost` and nothing changes.
+--- and then by label. If an occupied seat has no match in the new chart, it is listed in `lost` and nothing changes.
 ---@param event Event The event.
 ---@param chart string The ID of the new chart.
 ---@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes The affected seats, each as
@@ -476,8 +481,8 @@ function Tx:completion(command, argument) end
 ---@return table[] commands For each command, its `guest` declaration, and its `definition` as `commands` lists it.
 function Tx:guest_forms() end
 
---- Compiles the files and deploys them as the next policy version. It fails with `CONFLICT` if an event uses a ruleset
---- that they do not define.
+--- Compiles the files and deploys them as the next policy version. The call fails with `CONFLICT` if an event uses a
+--- ruleset that the new policy does not define.
 ---@param files table<string, string> The text of each file by name.
 ---@param author? string The name to record as the author.
 ---@param restored? integer For a rollback, the version that the files come from.

@@ -102,7 +102,7 @@ object("MemberChange", "The result of adding, removing or replacing a member.", 
     VOTERS, QUORUM, MESSAGE,
 })
 
-object("QuorumForecast", "The quorum in one scenario. A dry run of a membership change returns three.", {
+object("QuorumForecast", "The quorum in one scenario. A dry run of a membership change returns three scenarios.", {
     { "case", "'before'|'after'|'after, and one more failure'", "The scenario." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
     { "may_fail", "integer", "How many more voters may fail before writes stop." },

@@ -45,7 +45,7 @@ object("GuestListEntry", "An order on an event's guest list.", {
     { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
 })
 
-object("EventTotals", "The sums over an event's bookings.", {
+object("EventTotals", "The totals of an event's bookings.", {
     EVENT,
     { "bookings", "integer", "The number of booked orders." },
     { "tickets", "integer", "The number of their tickets for the event." },
@@ -61,7 +61,7 @@ object("HouseSeat", "A seat that is blocked until shortly before its event.", {
     { "release_at?", "time", "When the seat goes on sale. Omitted if the event has no valid start." },
 })
 
-object("HouseSeatsChanged", "The result of keeping or releasing house seats.", {
+object("HouseSeatsChanged", "The result of blocking or releasing house seats.", {
     { "dates?", "integer", "The number of events that the command applied to." },
     { "count?", "integer", "The number of seats that were kept or released, over all of them." },
     { "skipped?", "SkippedSeats[]", "The seats that could not be kept." },

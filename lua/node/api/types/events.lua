@@ -62,7 +62,7 @@ object("EventRemoved", "The result of removing an event.", {
     INDEX,
 })
 
-object("ChartChange", "What would happen to an event's taken seats with another chart. Only from a dry run.", {
+object("ChartChange", "A dry run's preview of how a change of chart would affect an event's occupied seats.", {
     EVENT,
     { "chart", "string", "The new chart's ID." },
     { "seats", "SeatMapping", "The effect on held, booked and blocked seats." },
@@ -198,7 +198,7 @@ object("Arrangement", "Where the seat map draws the sections of a chart.", {
 
 alias("SectionNames", "string[]", "The sections of one level, from left to right.")
 
-object("SeatName", "What a ticket prints for a seat.", {
+object("SeatName", "The section, row and number of a seat, as printed on a ticket.", {
     { "seat", "string", "The seat's label." },
     { "section?", "string", "The section. Omitted if the seating plan did not name it." },
     { "row", "string", "The row's name." },

@@ -57,7 +57,7 @@ object("ShopFeature", "What one plugin offers in the shop. Its routes are below 
 
 alias("ShopFeatures", "ShopFeature[]", "What the enabled plugins offer in the shop.")
 
-object("LatestPayment", "An order's open payment attempt, or else its newest. It may have none.", {
+object("LatestPayment", "An order's open payment attempt, or else its newest attempt, if it has any.", {
     { "order", "string", "The order's ID." },
     { "payment?", "string", "The attempt's ID." },
     { "provider?", "string", "The provider's name." },

@@ -8,8 +8,9 @@ local LABEL = { "seat", "string", "The seat's label." }
 
 section "Scripts and sessions"
 
-alias("AccessLevel", "'public'|'client'|'operator'|'admin'", "An access level. Each includes the ones before it.")
-alias("StaffRole", "'door'|'cashier'|'manager'", "A role in the box office. Each includes the ones before it.")
+alias("AccessLevel", "'public'|'client'|'operator'|'admin'",
+    "An access level. Each level includes the permissions of the lower levels.")
+alias("StaffRole", "'door'|'cashier'|'manager'", "A staff role. Higher roles include the lower ones.")
 
 object("User", "The user of a connection.", {
     { "name", "string", "The user's name. It is empty without authentication." },

@@ -92,7 +92,7 @@ object("OrderPair", "The two orders that a command changed.", { { "orders", "Ord
 
 alias("Orders", "(Order|More)[]", "A list of orders.")
 
-object("Explanation", "The policy versions and rules behind an order.", {
+object("Explanation", "The policy versions and rules that apply to an order.", {
     { "order", "string", "The order's ID." },
     { "status", "OrderStatus", "The order's status." },
     { "price", "money", "The total price." },
@@ -108,7 +108,7 @@ object("Explanation", "The policy versions and rules behind an order.", {
     INDEX,
 })
 
-object("GrantingPolicy", "The policy version that granted an order its seats.", {
+object("GrantingPolicy", "The policy version that approved an order's seats.", {
     { "version?", "integer", "The version number. 0 is the default policy." },
     { "time?", "time", "When it was deployed, if it is still stored." },
     { "author?", "string", "Who deployed it, if it is still stored." },

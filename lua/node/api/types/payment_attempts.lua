@@ -5,9 +5,9 @@ local section, alias, object = declare.section, declare.alias, declare.object
 section "Payments"
 
 alias("PaymentStatus", "'open'|'failed'|'expired'|'paid'|'returned'|'unmatched'",
-    "The status of a payment attempt. The last three are the outcomes of `settle`.")
+    "The status of a payment attempt. `settle` sets `paid`, `returned` or `unmatched`.")
 
-object("PaymentAttempt", "One try to pay for orders at a payment provider.", {
+object("PaymentAttempt", "One attempt to pay for orders at a payment provider.", {
     { "payment", "string", "The attempt's ID." },
     { "provider", "string", "The provider's name." },
     { "status", "PaymentStatus", "The attempt's status." },

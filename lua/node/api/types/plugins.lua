@@ -32,7 +32,7 @@ object("PluginChange", "The result of checking, installing or changing a plugin.
 
 object("PluginListEntry", "An installed plugin.", { NAME, VERSION, SUMMARY, ENABLED, REVISION, AUTHOR, TIME, SHA256 })
 
-object("PluginSettingField", "A setting of a plugin, with what a form needs to edit it.", {
+object("PluginSettingField", "A plugin's setting, with the details for editing it in a form.", {
     { "name", "string", "The setting's name." },
     { "type", "string", "`string`, `int`, `number`, `bool`, `duration`, `url`, `json` or `choice`." },
     { "required", "boolean", "Whether an operator must give it a value." },

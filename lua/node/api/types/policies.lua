@@ -49,7 +49,8 @@ object("PolicyCheck", "The result of `policy check`.", {
     WARNINGS,
 })
 
-object("ReplayDownload", "The result of `policy download`. The part `window` has all fields except the last.", {
+object("ReplayDownload", "The result of `policy download`. For the part `window`, the response has all fields "
+    .. "except `nodes_missing`.", {
     { "start?", "integer", "The index of the snapshot to replay from, or 0 for the empty state." },
     { "commit?", "integer", "The index of the last entry that this node has applied." },
     { "zone?", "string", "The time zone of events that have none." },
@@ -82,7 +83,7 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "serving", "table<string, Latency>", "The node's response times `before` and `during` the rehearsal." },
 })
 
-object("PolicyProfile", "The cost of a policy by line, over recorded requests.", {
+object("PolicyProfile", "The cost of each line of a policy, measured by replaying requests.", {
     { "requests", "integer", "The number of requests that were replayed." },
     { "policy_failed", "integer", "The number of those for which the policy raised an error." },
     { "instructions", "integer", "The number of Lua instructions that all requests used." },

@@ -9,7 +9,7 @@ local ID = { "price_list", "string", "The price list's ID." }
 local CURRENCY = { "currency", "string", "The ISO 4217 code." }
 local WARNINGS = { "warnings", "string[]", "Categories that have no price, and prices that match no category." }
 
-object("StoredPriceList", "A price list and its use.", {
+object("StoredPriceList", "A price list, with the productions that use it.", {
     ID,
     { "definition", "table<string, any>", "The definition, in the form that `set-price-list` accepts." },
     { "code_uses", "table<string, integer>", "For each promotion code, its uses by held and booked orders." },

@@ -18,8 +18,8 @@ object("FoundOrder", "An order that matches a search. The command `order` return
     { "currency?", "string", "The ISO 4217 code, unless the event has no currency." },
 })
 
-object("ReportGroup", "The group that a row of a report adds up. A row has the fields that `--by` names, unless they "
-    .. "are empty.", {
+object("ReportGroup", "The fields by which the rows of a report are grouped. Each row has the fields that `--by` "
+    .. "names, except those that have no value.", {
     { "day?", "string", "The day in the report's time zone, such as `2026-05-01`." },
     { "month?", "string", "The month in the report's time zone, such as `2026-05`." },
     { "production?", "string", "The production's ID. It is absent for events without a production." },
@@ -31,7 +31,7 @@ object("ReportGroup", "The group that a row of a report adds up. A row has the f
     { "zone", "string", "The report's time zone." },
 })
 
-object("Takings", "The payments and refunds of one group.", {
+object("Takings", "The payments and refunds of one report row.", {
     extends = "ReportGroup",
     { "method?", "string", "The payment method, such as `cash`, or `elsewhere` if the client gave none." },
     { "payments", "integer", "The number of payments." },
@@ -40,7 +40,7 @@ object("Takings", "The payments and refunds of one group.", {
     { "net", "money", "`received` less `refunded`." },
 })
 
-object("Sales", "The sales of one group, less its cancellations. Any of the sums can be negative.", {
+object("Sales", "The sales of one report row, minus cancellations. Any of the sums can be negative.", {
     extends = "ReportGroup",
     { "category?", "string", "The price category." },
     { "type?", "string", "The ticket type." },
