@@ -38,8 +38,9 @@ A time in a rule's parameters has one of these forms:
 - A signed duration such as `"-48h"`, which is relative to the event's attribute `start`. Days (`"-30d"`) are calendar
   days in the event's time zone.
 
-Rules evaluate new orders and moves. The rules about the composition of a party (`party`, `adjacent`, `accessible` and
-`whole_tables`) also evaluate `confirm`, with the roles of the user who confirms.
+The built-in rules are checked when an order is created or moves to other seats. The rules about the composition of a
+party (`party`, `adjacent`, `accessible` and `whole_tables`) are also checked when a hold is confirmed, using the roles
+of the user who confirms it.
 
 Rules never evaluate a release or a cancellation. A hold that was partly released or split is checked when it is
 confirmed. However, `cancel`, `cancel-seat` and `split` can leave a booking that the rules would have rejected. To

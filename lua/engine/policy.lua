@@ -18,7 +18,7 @@ local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
 
---- A rejection. A rule or a command passes it to `deny`, or returns it after nil.
+--- A rejection. A rule or a command passes this table to `deny`, or returns `nil` followed by this table.
 ---@class Denial
 ---@field code? string An [error code](errors.md). The default is `"DENIED"`.
 ---@field message string The reason for the rejection. The word `SEAT` is replaced by the label of `seat`.

@@ -13,7 +13,7 @@ local policy = require "engine.policy"
 
 local M = {}
 
---- The request that a rule or a price function evaluates. It describes the order as it will be if the request is
+--- The request that a rule or a price function evaluates. An `Ask` describes the order as it will be if the request is
 --- allowed.
 ---@class Ask
 ---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give" The kind of request. `take` creates an order,

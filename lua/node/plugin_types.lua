@@ -36,12 +36,13 @@ local PluginContext = {}
 ---@return boolean new False if a job with the same key exists.
 function PluginContext:enqueue(name, data, options) end
 
---- Reads one of the plugin's own keys, which are the same as those of its `tx:get`. The read is linearizable.
+--- Reads a value from the plugin's key-value data, which is the same data that the plugin's `tx:get` reads. The read is
+--- linearizable.
 ---@param key string A key of up to 400 bytes.
 ---@return any value The value, or nil.
 function PluginContext:get(key) end
 
---- Writes one of the plugin's own keys.
+--- Writes a value to the plugin's key-value data.
 ---@param key string A key of up to 400 bytes.
 ---@param value any A value that can be encoded as JSON, or nil to delete the key.
 function PluginContext:set(key, value) end

@@ -61,7 +61,7 @@ function M.get(tx, code) return code_data.describe(tx, code_data.normalize(code)
 ---@return Code code The stored code.
 function M.set(tx, code, spec) return code_data.set(tx, code, spec) end
 
---- Deletes a stored code, so that it is no longer accepted. Orders that already use it keep it.
+--- Deletes a stored code, so that it is no longer accepted. Orders that already use the code are not changed.
 ---@param tx Tx The transaction.
 ---@param code string The code.
 ---@return boolean removed False if no such code was stored.
