@@ -80,7 +80,7 @@ lint_docs() { lua5.4 .ci/docs.lua --check; }
 lint_text() { # Rejects trailing whitespace, tabs, binary files and files over 1 MB.
     some "$(git ls-files | wc -l)" text &&
         ! git grep -nIP '[ \t]+$|\t' -- '*.c' '*.h' '*.lua' '*.md' '*.txt' '*.cmake' dev .ci &&
-        ! git grep -laP '\x00' -- ':!tests/fuzz/corpus' ':!spec/data' ':!docs/*.png' &&
+        ! git grep -laP '\x00' -- ':!tests/fuzz/corpus' ':!spec/data' ':!*.png' &&
         ! git ls-files -z | xargs -0 ls -l | awk '$5 > 1048576 { print "over 1 MB: " $9; bad = 1 } END { exit !bad }'
 }
 
