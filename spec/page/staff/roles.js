@@ -114,6 +114,7 @@ exports.sales = async (tools) => {
     await page.getByRole("row", { name: /King Lear.*2 Jan 2090, 19:30 21 / }).waitFor();
     await page.getByLabel("To", { exact: true }).fill("2025-12-31");
     await page.getByRole("img", { name: "The highest bar is February 2025, with €2,940.00." }).waitFor();
+    assert.equal(await page.getByRole("option", { name: "King Lear", exact: true }).count(), 1);
     await inspect(page, "sales-of-one-production");
 };
 

@@ -134,7 +134,7 @@ export async function openSales(query) {
         choiceField("by", t("group-by"), GROUPS.map((name) => [name, t(`by-${name}`)]), query.get("by"))];
     const production = query.get("production");
     if (production) {
-        const { title } = await runCommand("usher:production", { production }).catch(() => ({ title: production }));
+        const { title } = await runCommand("usher:production", { id: production }).catch(() => ({ title: production }));
         fields.push(choiceField("production", t("by-production"), [[production, title], ["", t("all-productions")]], production));
     }
     return filteredReport(fields, load, exportCsv);
