@@ -48,8 +48,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
     }
 }
 
-/* Counts the places that order o has in p's seat or area, across all its items. Returns 0 if o is
- * NULL or has ended. */
+/* Counts the seats or standing places that order `o` has at the seat or area `p`, across all its
+ * items. Returns 0 if `o` is NULL or has ended. */
 static uint32_t count_places(const struct order *o, const struct place *p)
 {
     uint32_t n = 0;
@@ -61,7 +61,8 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
-/* Returns true if `o` is a live order that has p's seat or area among its first `before` places. */
+/* Returns true if `o` is a live order and one of its first `before` items refers to the same seat
+ * or area as `p`. */
 static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
@@ -128,8 +129,8 @@ static bool same_details(const struct order *a, const struct order *b)
            span_eq(order_metadata(a), order_metadata(b));
 }
 
-/* Reports, with a count of 0, the places of a live order that kept its seats but changed its
- * customer, metadata, price or ticket types. */
+/* Reports a live order that kept its seats but changed its customer, metadata, price or ticket
+ * types. Each of its seats and areas is reported as a change with a count of 0. */
 static void report_details_changed(const struct change_feed *f, const struct order *from,
                                    const struct order *to)
 {

@@ -4,8 +4,8 @@
 
 #include "store/store.h"
 
-/* Returns a hash of the IDs and settings of all events. Bookings do not change it, so it tells
- * whether data that was derived from the events' attributes is still valid. */
+/* Returns a hash of the IDs and settings of all events. Bookings do not change the hash, so callers
+ * can use it to check whether data derived from event attributes is still valid. */
 uint64_t store_events_hash(const struct store *s);
 
 /* Returns whether the event is a draft, which only operators may see.

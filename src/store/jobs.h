@@ -23,8 +23,9 @@ enum job_state {
     JOB_STATES
 };
 
-/* What an EFFECT_JOB does, as its `code`. `id2` is the owner, `id3` the name and `id` the job's ID.
- * These numbers are stored, so they must never change. */
+/* The action of an EFFECT_JOB, which is stored in the effect's `code`. The effect's `id2` is the
+ * owner, `id3` the job name and `id` the job's ID. These numbers are stored, so they must never
+ * change. */
 enum job_action {
     /* Adds a job with the data `text` and the deduplication key `request`. `number` is the maximum
      * number of attempts, or 0 for the default. */
@@ -33,11 +34,12 @@ enum job_action {
      * an ID, they apply to the first `number` jobs in the state `set`. */
     JOB_REMOVE,
     JOB_RETRY,
-    /* Records the error `text`. The next attempt is at `until_ms`. If that is 0, the job is dead.
-     */
+    /* Records a failed attempt with the error message `text`. The next attempt is at `until_ms`. If
+     * `until_ms` is 0, the job becomes dead. */
     JOB_FAIL,
-    /* These two apply to one queue, to all queues of an owner if the name is empty, or to all
-     * queues if the owner is empty too. Resuming also ends the pauses of narrower scopes. */
+    /* JOB_PAUSE and JOB_RESUME apply to one queue, to all queues of an owner if the name is empty,
+     * or to all queues if the owner is empty too. Resuming a set of queues also ends the individual
+     * pauses within that set. */
     JOB_PAUSE,
     JOB_RESUME,
 };
@@ -45,13 +47,14 @@ enum job_action {
 struct job_queue {
     struct span owner, name;
     uint64_t counts[JOB_STATES];
-    uint64_t bytes; /* The size of its jobs' data and keys. */
+    uint64_t bytes; /* The total size of the data and deduplication keys of the queue's jobs. */
 };
 
 struct job {
     struct span owner, name, id;
     enum job_state state;
-    uint64_t due_ms; /* The time of the next attempt. For a dead job, the time of its last one. */
+    /* The time of the next attempt. For a dead job, the time of its last attempt. */
+    uint64_t due_ms;
     uint32_t failures, attempts_max;
     struct span key, error, data /* JSON text */;
 };
@@ -65,7 +68,8 @@ bool job_name_valid(struct span text);
  * that entry. A restored cluster never reuses a log index, so it never reuses an ID. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES]);
 bool job_id_valid(struct span id);
-uint64_t job_id_index(struct span id); /* The ID must be valid. */
+/* Returns the log index that a job ID contains. The ID must be valid. */
+uint64_t job_id_index(struct span id);
 
 /* Calls cb for each queue that has jobs, until cb returns false. An empty `owner` means all owners.
  * The queues of one owner are adjacent. */
@@ -74,7 +78,8 @@ void jobs_each_queue(const struct store *s, struct span owner,
 bool jobs_exist(const struct store *s);
 bool jobs_paused(const struct store *s, const struct job_queue *q);
 
-/* The following functions use only the owner and the name of `q`. */
+/* Reads the job with this ID, or returns false if there is none. This and the following functions
+ * use only the owner and the name of `q`. */
 
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out);
 /* Returns the ID of the waiting or failing job with this deduplication key, or an empty span. */

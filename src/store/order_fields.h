@@ -32,15 +32,17 @@ enum order_field {
     ORDER_CODES = 2,
     ORDER_REFUNDS = 3,
     ORDER_CHECK_INS = 4,
-    ORDER_NOTE_REST = 5, /* Members that a policy added to the note, as a JSON object. */
+    /* Extra members that a policy added to the order's legacy JSON note, as a JSON object. */
+    ORDER_NOTE_REST = 5,
     ORDER_CONTACT = 6,
     ORDER_ANSWERS = 7,
     ORDER_TICKET_DATA = 8,
     ORDER_TICKET_ANSWERS = 9,
-    ORDER_REMOVED_PLACES = 10, /* The names of places whose event has been removed. */
-    ORDER_TICKET_STATE = 11,   /* See policy/objects/orders/order_tickets.h. */
-    ORDER_TICKETS = 12,        /* The identity of each ticket, and when it was scanned. */
-    ORDER_PAYMENT_LOCK = 14,   /* See lua/engine/payment_attempts.lua. */
+    /* The names of the order's seats and areas at events that have been removed. */
+    ORDER_REMOVED_PLACES = 10,
+    ORDER_TICKET_STATE = 11, /* See policy/objects/orders/order_tickets.h. */
+    ORDER_TICKETS = 12,      /* The identity of each ticket, and when it was scanned. */
+    ORDER_PAYMENT_LOCK = 14, /* See lua/engine/payment_attempts.lua. */
     ORDER_FIELDS_END = 32
 };
 
@@ -63,9 +65,9 @@ enum order_column_type {
 enum order_field_shape {
     SHAPE_ROW,
     SHAPE_LIST,
-    /* At most one row per ticket. Tickets are counted through the order's places, where an area
-     * with a count of 3 is three tickets. The store keeps each row with its ticket when places are
-     * removed, split off, moved or exchanged. */
+    /* The field has at most one row per ticket. Tickets are numbered in the order of the places,
+     * and an area with a count of 3 is three tickets. The store keeps each row with its ticket when
+     * places are removed, split off, moved or exchanged. */
     SHAPE_TICKETS,
 };
 
@@ -96,8 +98,9 @@ struct order_row {
 
 /* ---- Reading ---- */
 
-/* Returns the encoded value of a field, or an empty span. It is valid as long as `o` is. For an
- * order without ORDER_TYPED, it is valid only until this function is called for another order. */
+/* Returns the encoded value of an order's field, or an empty span. The span is valid as long as `o`
+ * is. For an order without ORDER_TYPED, it is valid only until this function is called for another
+ * order. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag);
 /* Decodes the first row of `*value` and advances `*value` past it. Returns false, with a zeroed
  * row, if there is none. */
@@ -139,18 +142,19 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 
 /* ---- Orders from before feature level 3 (order_note.c) ---- */
 
-/* The fields up to this tag are stored in the note of an order without ORDER_TYPED. */
+/* An order without ORDER_TYPED stores the fields up to this tag in its legacy JSON note. */
 #define ORDER_NOTE_LAST      ORDER_NOTE_REST
 #define ORDER_NOTE_PREFIX    "\1order:"
 #define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
-/* Returns the key of an order's note, which points into `out`. */
+/* Builds the key under which an order's legacy JSON note is stored. The result points into
+ * `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
-/* Converts a note to encoded fields and appends them to `out`. Returns the booking time in the
- * note, or 0. If `patch` is true, the output is a patch that also deletes the fields that the note
- * lacks. */
+/* Converts an order's legacy JSON note to encoded fields and appends them to `out`. Returns the
+ * booking time in the note, or 0. If `patch` is true, the output is a patch that also deletes the
+ * fields that the note lacks. */
 uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
-/* Appends the note for these fields and this booking time, which may be 0. Appends nothing if the
- * note would be empty. */
+/* Appends the legacy JSON note that represents these order fields and this booking time, which may
+ * be 0. Appends nothing if the note would be empty. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
 
 /* Returns the number of orders that have not been migrated to typed fields. */
@@ -158,8 +162,9 @@ uint64_t store_untyped_orders(const struct store *s);
 /* Returns the next order without ORDER_TYPED, or NULL if there is none among the next few thousand
  * orders. `*cursor` may start with any value, and wraps around at the end. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
-/* Migrates an order without ORDER_TYPED in the open transaction, and deletes its note. It requires
- * feature level 3. Returns 0, or an error of store_do(), and then the store is unchanged. */
+/* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
+ * open transaction. This requires feature level 3. Returns 0, or an error of store_do() with the
+ * store unchanged. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e);
 /* Appends the field ORDER_CONTACT if the customer is a guest of the shop and the metadata holds the
  * guest's contact details. Returns whether it did. */

@@ -61,8 +61,8 @@ struct place {
     int64_t price;   /* Total for all `count` places, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
-/* Returns the proportional price of `count` of p's places, rounded toward zero. The remaining
- * places keep the rest of the price. */
+/* Returns the price of `count` of the standing places in `p`, as a proportional share of p->price
+ * that is rounded toward zero. The remaining places keep the rest of the price. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
 {
     return count == p->count ? p->price
@@ -81,20 +81,23 @@ struct order {
     uint64_t changed_ms; /* Time of the last change. */
     uint64_t index;      /* Log index of the last change. */
     int64_t price;       /* Total price in minor currency units. */
-    uint32_t policy;     /* Policy version that evaluated the last take or reseat. */
+    uint32_t policy; /* The policy version that evaluated the last reservation or seat change. */
     uint32_t metadata_len;
     uint16_t places_count;
     uint8_t customer_len, id_len;
-    uint8_t status;       /* An enum order_status. */
-    uint8_t unjudged;     /* 1 if the policy's rules were skipped (rules=false). */
-    uint8_t overbook;     /* 1 if the order was allowed to exceed an area's capacity. */
-    uint8_t flags;        /* ORDER_TYPED or 0. */
-    const char *customer; /* Customer ID of customer_len bytes. */
-    /* The members from here on were added with feature level 3. The digest covers their bytes. */
-    uint64_t booked_ms; /* When it was booked, or 0. Read it with store_order_booked_ms(). */
+    uint8_t status;   /* An enum order_status. */
+    uint8_t unjudged; /* 1 if the policy's rules were skipped (rules=false). */
+    uint8_t overbook; /* 1 if the order was allowed to exceed an area's capacity. */
+    uint8_t flags;    /* ORDER_TYPED or 0. */
+    /* The ID of the order's customer. It has customer_len bytes and is not NUL-terminated. */
+    const char *customer;
+    /* This and the following members were added with feature level 3. Their raw bytes are hashed
+     * into the digest. */
+    uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
-    uint32_t spare;        /* Padding, always 0. */
-    struct place places[]; /* An ended order keeps its places as a record. */
+    uint32_t spare; /* Padding, always 0. */
+    /* The order's seats and standing places. An ended order still lists those that it had. */
+    struct place places[];
 };
 /* The order was created at feature level 3 or has been migrated, so its optional fields are stored
  * in the order itself and not in a JSON note (see order_fields.h). */
@@ -163,8 +166,9 @@ void store_free(struct store *s);
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index);
 void store_tx_begin(struct store *s);
 /* Applies an effect in the open transaction. Returns 0, or ERR_TAKEN, ERR_NOTFOUND, ERR_CONFLICT,
- * ERR_EXPIRED, ERR_DENIED, ERR_LIMIT, ERR_BADARG, ERR_TOOBIG or ERR_NOMEM, and then the store is
- * unchanged. An ERR_TAKEN message names the seat and its status, but never the other customer. */
+ * ERR_EXPIRED, ERR_DENIED, ERR_LIMIT, ERR_BADARG, ERR_TOOBIG or ERR_NOMEM. After an error, the
+ * store is unchanged. An ERR_TAKEN message names the seat and its status, but never the other
+ * customer. */
 int store_do(struct store *s, const struct effect *f, struct error *e);
 /* store_tx_mark() returns a savepoint in the open transaction, and store_tx_undo_to() undoes the
  * effects after that savepoint. */
@@ -181,9 +185,9 @@ void store_group_commit(struct store *s); /* Commits the oldest in-flight group.
 void store_undo_all(struct store *s);     /* Undoes the open group and all in-flight groups. */
 unsigned store_groups_in_flight(const struct store *s);
 
-/* A change in the status of a seat or of standing places. store_changes() reports those of the
- * oldest in-flight group, in order, for watchers and commit hooks. Call it just before
- * store_group_commit(). */
+/* A change in the status of a seat or of standing places. store_changes() reports the changes of
+ * the oldest in-flight group, in order, for watchers and commit hooks. Call store_changes() just
+ * before store_group_commit(). */
 struct change {
     const struct event *event; /* The event, which a later group may already have removed. */
     uint32_t number;           /* Seat number, or PLACE_AREA | area number. */
@@ -232,7 +236,7 @@ enum seat_status store_seat(const struct store *s, const struct event *ev, uint3
 /* Returns the live order that has the seat, or NULL if the seat is free or blocked. */
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat);
 struct span store_seat_reason(const struct store *s, const struct event *ev,
-                              uint32_t seat); /* Why it is blocked, or empty. */
+                              uint32_t seat); /* Returns why a seat is blocked, or an empty span. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area);
 /* Writes the status of every seat to `out`, one byte each in chart order, for seat maps and
  * searches. */
@@ -248,11 +252,12 @@ const struct order *store_order(const struct store *s, struct span id);
 struct prefetch;
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
-/* Immediately prefetches the memory for looking up keys of the policy's data. It only helps with
- * several keys at once. */
+/* Immediately prefetches the memory for looking up these keys in the key-value data. This helps
+ * only if several keys are passed at once. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
-/* Counts the places in a customer's live orders for an event. With category -1 it counts all of
- * them, in O(1). With a chart category, it takes time proportional to the customer's orders. */
+/* Counts the held and booked places that a customer has at an event. If `category` is -1, all
+ * places are counted, in O(1). Otherwise only those in that chart category are, in time
+ * proportional to the number of the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);
 /* Counts the places of a ticket type in all live orders for an event, in O(1). */
@@ -275,8 +280,8 @@ const struct order *store_next_expiry(const struct store *s);
 /* Counts the holds that expire before time_ms, accurate to about a second. UINT64_MAX counts all
  * holds. It takes a few nanoseconds per hold. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms);
-/* Returns the order that ended longest ago, which is the next to be dropped, or NULL if there is
- * none. */
+/* Returns the released, cancelled or expired order that ended earliest, or NULL if there is none.
+ * It is the next order to be dropped. */
 const struct order *store_oldest_ended(const struct store *s);
 
 bool store_kv(const struct store *s, struct span key, struct span *value);
@@ -284,12 +289,13 @@ bool store_kv(const struct store *s, struct span key, struct span *value);
  * cb returns false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg);
-/* Returns the key at a position, counted from 0, among those that start with `prefix`. It is empty
- * if there is none. It takes logarithmic time. */
+/* Returns the key at `position`, counted from 0, among the keys that start with `prefix`, or an
+ * empty span if there is none. The lookup takes logarithmic time. */
 struct span store_key_at(const struct store *s, struct span prefix, uint64_t position);
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out);
 uint64_t store_results_total(const struct store *s);
-uint64_t store_oldest_result_ms(const struct store *s); /* UINT64_MAX if there is none. */
+/* Returns the time of the oldest stored request result, or UINT64_MAX if there is none. */
+uint64_t store_oldest_result_ms(const struct store *s);
 /* Looks up a policy by version. Returns false if that version is not stored. */
 bool store_policy(const struct store *s, uint32_t version /* 0 for the newest */,
                   struct policy_record *out);
@@ -344,7 +350,7 @@ int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_fact
 struct store_loader;
 struct store_loader *store_load_begin(void);
 int store_load_feed(struct store_loader *l, const void *data, size_t len, struct error *e);
-/* Frees l, even on error. */
+/* Finishes loading, and sets *out to the new store. It frees the loader, even on error. */
 int store_load_end(struct store_loader *l, struct store **out, struct error *e);
 void store_load_abort(struct store_loader *l);
 

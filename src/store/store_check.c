@@ -122,8 +122,8 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-/* Checks the held and booked counts that are stored in a customer, which are for their first event
- * (`home`), against their orders. */
+/* Recounts a customer's held and booked places at their first event (c->home) from their orders,
+ * and compares the result with the counts stored in the customer. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -141,8 +141,8 @@ static int check_home_counts(const struct store *s, const struct customer *c, st
                                 span_make(c->id, c->len));
 }
 
-/* Adds place p to the entry of `use` for its (event, customer) pair. Returns false if the store has
- * no such pair. */
+/* Adds the order item `p` to the recomputed count in `use` for its event and `customer`. Returns
+ * false if the store has no counter for that pair. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
@@ -223,8 +223,8 @@ static int check_customers(const struct store *s, struct error *e)
 
 /* ---- Events ---- */
 
-/* Adds a live order's standing places at `event` to `use`, and marks in `over` the areas that it
- * may overbook. */
+/* Adds a live order's standing places at `event` to the per-area counts in `use`. If the order was
+ * allowed to exceed capacity, it also sets the flags of those areas in `over`. */
 static void add_areas(const struct order *o, uint32_t event, struct area_use *use, bool *over)
 {
     for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
@@ -237,9 +237,9 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
     }
 }
 
-/* Checks the event's linked list of orders and its `extra` array of orders that start at another
- * event. It adds their standing places to `use`, and marks in `over` the areas that they may
- * overbook. */
+/* Checks an event's linked list of orders, and its `extra` array of orders whose first place is at
+ * another event. It also adds the orders' standing places to the per-area counts in `use`, and
+ * flags in `over` each area whose capacity an order was allowed to exceed. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {

@@ -33,7 +33,8 @@ struct store {
     struct table orders, pair_table, customer_table, event_table, name_table, result_table;
     struct heap held, ended;
     uint64_t next_serial;
-    /* The slot of the order that changed last, or 0. A request usually looks it up again. */
+    /* The slot of the order that changed last, or 0. It is cached because a request usually looks
+     * that order up again. */
     uint32_t changed_last;
     uint32_t order_first, order_last; /* List of all orders, sorted by serial. */
     /* One bit per order slot, which is set when the order changes (order_slots.h). It is local to
@@ -42,13 +43,15 @@ struct store {
     uint32_t changed_words;
     bool changes_claimed;
     uint64_t orders_live, orders_ended, orders_untyped;
-    /* Reusable buffers for an order's fields after a patch, and for those converted from a note. */
+    /* Reusable buffers for an order's fields: `merged` holds the result of a patch, and `converted`
+     * the fields read from a legacy JSON note. */
     struct buf merged, converted;
 
     struct event_object **events; /* Indexed by event number. */
     uint32_t events_cap, next_event, events_total;
     uint32_t event_first, event_last;
-    uint64_t events_sum; /* See store_events_hash(). */
+    /* Sum of the hashes of all events' IDs and settings (see store_events_hash()). */
+    uint64_t events_sum;
     struct tree_node *charts, *kv, *blobs;
     const struct kv_node *kv_newest; /* The most recently set key, or NULL. It is a lookup cache. */
     uint64_t charts_total, kv_total;
@@ -73,7 +76,7 @@ struct store {
     struct snapshot *snapshot; /* The snapshot that is being written, or NULL. */
     uint32_t snapshot_epoch;
 
-    /* Original seat words, saved while places_check() marks the seats. */
+    /* The original states of the seats that places_check() has temporarily marked. */
     uint32_t scratch[ORDER_SEATS_MAX];
 };
 

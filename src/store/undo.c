@@ -161,9 +161,9 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     }
 }
 
-/* Lets the snapshot in progress write the object that `u` is about to change. This also runs for
- * all uncommitted records when a snapshot begins. The store is rewound then, so an event that such
- * a record created does not exist. */
+/* Lets the snapshot in progress save the object that the undo record `u` is about to change. When a
+ * snapshot begins, this is also called for every uncommitted record. The store shows its committed
+ * state at that time, so the record's event may not exist yet. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {
@@ -330,8 +330,9 @@ void store_tx_begin(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* A savepoint is the current length of the encoded effects. Each undo record stores the offset of
- * its effect, which shows whether it came after the savepoint. */
+/* Returns a savepoint in the open transaction, which is the current length of its encoded effects.
+ * Each undo record stores the offset of its effect, which shows whether it came after the
+ * savepoint. */
 size_t store_tx_mark(const struct store *s)
 {
     ASSERT(s->tx_open);

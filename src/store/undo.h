@@ -5,11 +5,13 @@
 #include "store/store_impl.h"
 
 enum undo_kind {
-    UNDO_ORDER, /* The order in slot `number` changed. A NULL side means that it does not exist. */
+    /* The order in slot `number` changed. `old` is NULL for a new order, and `new` for a dropped
+     * one. */
+    UNDO_ORDER,
     UNDO_RENUMBER, /* Like UNDO_ORDER, but only the seat numbers changed, for a new chart. */
     UNDO_SEAT,     /* Seat `word` of event `number` was blocked or unblocked. */
     UNDO_EVENT,    /* An event was added or removed. */
-    UNDO_BODY,     /* An event got a new body. */
+    UNDO_BODY,     /* An event's settings or chart changed, which replaces its struct body. */
     UNDO_TOUCH,    /* An event's `index` or `sold` field changed. */
     UNDO_CHART,    /* A chart was added, removed or replaced. */
     UNDO_KV,
@@ -21,8 +23,8 @@ enum undo_kind {
     UNDO_NAME,        /* A name was interned. */
     UNDO_POLICY,      /* A policy was added. `old` is the policy that it evicted, if any. */
     UNDO_RECORD,
-    /* A ledger entry was added for the order in slot `number`, whose previous entry is `word`.
-     * `flags_new` is 1 if a refund is owed to the order. */
+    /* A ledger entry was added for the order in slot `number`. `word` is the serial of that order's
+     * previous entry, and `flags_new` is 1 if a refund for the order is outstanding. */
     UNDO_LEDGER,
 };
 
@@ -48,7 +50,8 @@ bool undo_reserve(struct store *s, size_t count);
 /* Applies (`forward`) or reverts an undo record. It never allocates, so it cannot fail. `first` is
  * true when the change is made for the first time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Applies the record that follows the open group's last one, and adds it to the group. */
+/* Applies the undo record that apply_change() has just written past the end of the open group, and
+ * makes it part of the group. */
 void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Lets a snapshot in progress save the object that u is about to change. */

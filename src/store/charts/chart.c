@@ -177,15 +177,15 @@ static int replace_code(struct error *e, int rc, int from, int to)
     return code;
 }
 
-/* Allocates memory, and adds it to the chart's reported size. */
+/* Allocates memory for a chart, and adds its size to the total that chart_bytes() reports. */
 static void *counted_alloc(struct chart *c, size_t bytes)
 {
     c->bytes += bytes;
     return mem_alloc(bytes);
 }
 
-/* Reads a count of items that take at least `least` bytes each. Returns false if it exceeds `max`
- * or the remaining input is too short for it. */
+/* Reads a count of items that each occupy at least `least` bytes. Returns false if the count
+ * exceeds `max`, or if the remaining input is too short for that many items. */
 static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *out)
 {
     uint64_t n = reader_varint(r);

@@ -422,7 +422,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     struct chart *made;
     struct span bytes = { (const char *)out->data + start, out->len - start };
     int rc = chart_decode(bytes, &made, e);
-    /* Names can collide in the final hash table even though they did not in the builder's. */
+    /* The builder has validated everything else, so decoding fails only if memory runs out or if
+     * too many names collide in the decoder's hash table, which has a different size. */
     if (rc != 0) {
         out->len = start;
         return error_set(e, rc == ERR_CORRUPT ? ERR_BADARG : rc,

@@ -45,7 +45,8 @@ struct chart_row_entry {
 };
 
 struct chart {
-    uint8_t *encoded; /* Owned by the chart. The names and arrays below point into it. */
+    /* The encoded chart, which this struct owns. The names and arrays below point into it. */
+    uint8_t *encoded;
     size_t encoded_len;
     uint32_t seats, rows_count, sections_count, categories_count, areas_count, tables_count;
     const uint8_t *attrs; /* Category and flags, one u16 per seat. */

@@ -68,42 +68,56 @@ struct effect {
     /* The chart, event, order or customer ID, the key, or the name of the record or emitted
      * message. */
     struct span id;
-    /* A second ID. Event put, set and rechart: the chart. Split: the new order. Forget: the new
-     * customer ID. Reseat: the order to exchange seats with. Result: the order. */
+    /* A second ID. It is the chart for event put, set and rechart, the new order for a split, and
+     * the new customer ID for forget. For a reseat, it is the order to exchange seats with, and for
+     * a result, the order that the request affected. */
     struct span id2;
     struct span id3; /* Result: the second order. */
     /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
      * policy bundle, a record's value or emitted data (JSON). For rechart, it has one varint per
      * seat of the old chart: the seat's new number + 1, or 0 if it has none. */
     struct span text;
-    /* Take, reseat, order fields and migrate: a patch for the order's fields (order_fields.h). */
+    /* A patch for the order's optional fields (order_fields.h). It is used by the effects take,
+     * reseat, order fields and migrate. */
     struct span fields;
     struct span ruleset, currency;
-    struct span customer;       /* Take and give. */
-    struct span user, request;  /* Result. For a policy, `user` is the author. */
-    struct span sha256;         /* Policy put. */
-    const struct place *places; /* Take, partial finish, reseat, split, block and unblock. */
+    struct span customer; /* The customer ID, for EFFECT_TAKE and EFFECT_GIVE. */
+    /* For EFFECT_RESULT, the user and the request ID. For EFFECT_POLICY_PUT, `user` is the
+     * author. */
+    struct span user, request;
+    struct span sha256; /* For EFFECT_POLICY_PUT, the policy's hash in hex. */
+    /* The seats and standing places for a take, partial finish, reseat, split, block or unblock. */
+    const struct place *places;
     /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
      * ignores place.type. */
     const struct span *types;
-    uint32_t places_count; /* For finish, 0 means all places. */
-    uint32_t number;       /* Event put: must equal store_next_event(). */
-    uint32_t version;  /* The new policy's version, or the one that evaluated a take or reseat. */
-    uint64_t until_ms; /* Take and extend: the expiry time. A take with 0 books directly. */
+    uint32_t places_count; /* For EFFECT_FINISH, 0 means all of the order's places. */
+    /* For EFFECT_EVENT_PUT, the new event's number, which must equal store_next_event(). */
+    uint32_t number;
+    /* A policy version: the one that EFFECT_POLICY_PUT adds, or the one that evaluated the request
+     * of an EFFECT_TAKE or EFFECT_RESEAT. */
+    uint32_t version;
+    /* The hold's expiry time, for EFFECT_TAKE and EFFECT_EXTEND. If it is 0, EFFECT_TAKE books the
+     * order directly. */
+    uint64_t until_ms;
     uint64_t args_digest; /* Result: hash of the request's arguments. */
-    uint64_t time_ms;     /* Result drop. Order fields and migrate: the booking time, if not 0. */
-    int64_t price;        /* Take, reseat, amend and split (the new order's price). */
-    int code;             /* Result: 0 or an enum error_code. Finish: an enum order_status. */
-    bool open;            /* Event put and set. */
-    bool unjudged;        /* Take and reseat: the rules were skipped (rules=false). */
-    bool overbook;        /* Take and reseat: an area's capacity may be exceeded. */
-    bool late;            /* Take: books or holds the seats of the expired order `id` again. */
-    /* Requires feature level 3. For a take, the new order gets the flag ORDER_TYPED. For an event
-     * removal, the names of the event's seats are saved in its orders. */
+    /* EFFECT_RESULT_DROP drops the results from before this time. For EFFECT_ORDER_FIELDS and
+     * EFFECT_ORDER_MIGRATE, it is the order's booking time, or 0 to leave that unchanged. */
+    uint64_t time_ms;
+    /* The order's total price for a take, reseat or amend. For a split, the new order's price. */
+    int64_t price;
+    int code;  /* Result: 0 or an enum error_code. Finish: an enum order_status. */
+    bool open; /* Whether the event is open for sale, for EFFECT_EVENT_PUT and EFFECT_EVENT_SET. */
+    bool unjudged; /* Take and reseat: the rules were skipped (rules=false). */
+    bool overbook; /* Take and reseat: an area's capacity may be exceeded. */
+    bool late;     /* EFFECT_TAKE books or holds the seats of the expired order `id` again. */
+    /* With this flag, EFFECT_TAKE gives the new order the flag ORDER_TYPED, and EFFECT_EVENT_REMOVE
+     * saves the names of the event's seats in its orders. It requires feature level 3. */
     bool typed;
-    /* Ledger (ledger.h): `code` is an enum ledger_kind, `price` the amount, `text` the reference,
-     * `number` the payment to refund or transfer, `id2` the order that receives a transfer, and
-     * `time_ms` an earlier date. The store derives the sale lines from the order. */
+    /* For EFFECT_LEDGER (ledger.h), `code` is an enum ledger_kind, `price` is the amount and `text`
+     * is the reference. `number` is the serial of the payment to refund or transfer, and `id2` is
+     * the order that receives a transfer. A nonzero `time_ms` backdates the entry. The store
+     * derives the sale lines from the order. */
     /* A sale or payment: true if the client handles the order's money outside Usher. */
     bool elsewhere;
     /* A sale or payment: non-refundable charges to add to the order's account.kept. */
@@ -136,7 +150,8 @@ struct entry_head {
 struct entry_tx {
     struct span user, command, args /* a varint count, then length-prefixed strings */;
     struct span request;
-    int code; /* 0 on success, or the error code of a stored rejection. */
+    /* 0 on success, or the error code of a rejected request whose result is stored for retries. */
+    int code;
     struct span effects;
 };
 

@@ -273,7 +273,8 @@ static void get_member(struct reader *r, struct effect *f, struct member_layout 
     case T_I64: *(int64_t *)at = reader_svarint(r); break;
     default: get_places(r, f, scratch); break;
     }
-    r->failed |= member_value(f, m) == 0; /* The encoder omits fields that are zero or empty. */
+    /* An explicit zero or empty field is malformed, because the encoder omits such fields. */
+    r->failed |= member_value(f, m) == 0;
 }
 
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e)

@@ -82,8 +82,8 @@ static int drop_results(struct store *s, uint32_t count, struct error *e)
     return 0;
 }
 
-/* Makes reference `i` of a request result point to the order `id`, or to none if that order does
- * not exist. */
+/* Makes a stored request result refer to the order `id`, or to no order if that ID does not exist.
+ * A result can refer to two orders, and `i` (0 or 1) selects which reference is set. */
 static void set_result_order(const struct store *s, struct result_entry *r, int i, struct span id)
 {
     r->slot[i] = id.len > 0 ? order_find(s, id) : 0;

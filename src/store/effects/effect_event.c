@@ -261,8 +261,8 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         if (places[n].event == event) {
             int64_t number = map_to_new_chart(move, places[n].number);
             if (number < 0) {
-                /* This happens only for ended orders, because copy_seats_to_chart() has checked the
-                 * live ones. */
+                /* Only an ended order can have a seat that the new chart lacks, because
+                 * copy_seats_to_chart() has checked the seats of live orders. */
                 dropped[i] = true;
                 continue;
             }
@@ -284,9 +284,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
     return 0;
 }
 
-/* Renumbers the places of all orders at the event. Renumbering can remove an order from the `extra`
- * array or move it to another event's list, so the array is traversed backward and each list link
- * is read in advance. */
+/* Converts the seat and area numbers in all of an event's orders to those of its new chart. That
+ * can remove an order from the event's `extra` array or move it to another event's list, so the
+ * array is traversed backward and each list link is read in advance. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {
@@ -302,8 +302,8 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
 }
 
 /* Replaces the event's settings and seat state (its body) with `to`, and takes ownership of `to`.
- * If `to` has a different chart, the seats and orders are moved to that chart, using the mapping
- * `seats`, or by label if `seats` is NULL. */
+ * If `to` has a different chart, the seat states and orders are moved to that chart. `seats` maps
+ * each old seat to its new number + 1. If `seats` is NULL, seats are matched by label. */
 static int change_body(struct store *s, struct event_object *ev, struct body *to,
                        const uint32_t *seats, struct error *e)
 {

@@ -38,9 +38,9 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Divides the first order's places into those that it keeps, which are listed in p, and those that
- * go to the second order. Returns ERR_BADARG if p lists a kept place a different number of times
- * than the order does, or if a standing area would be exchanged. */
+/* Divides the first order's places into those that it keeps, which are listed in `p`, and those
+ * that go to the second order. Returns ERR_BADARG if a kept place appears more or less often in `p`
+ * than in the order, or if a standing area would be exchanged. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -115,8 +115,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     return rc;
 }
 
-/* Stamps an order version with the current time and the policy information of the exchange
- * effect. */
+/* Records in an order version when the exchange happened, which policy version evaluated it, and
+ * whether the policy's rules were skipped (`unjudged`). */
 static void mark_exchanged(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);
@@ -124,7 +124,10 @@ static void mark_exchanged(const struct store *s, const struct effect *f, struct
     o->unjudged = f->unjudged;
 }
 
-/* Checks the prices and performs the three steps of the exchange. */
+/* Checks that the total price stays the same, and exchanges the seats of the orders in slot[0] and
+ * slot[1]. A seat can never be in two orders, so this takes three steps: the first order releases
+ * the seats that it gives up, the second order gets its final seats, and then the first order
+ * does. */
 static int exchange_orders(struct store *s, const struct effect *f, const uint32_t slot[2],
                            const struct effect_places *p, const struct exchange *x, struct error *e)
 {

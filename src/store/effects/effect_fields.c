@@ -77,8 +77,8 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 
 #define NO_TICKET UINT16_MAX
 
-/* The tickets of an order version. For each ticket, it has the place and the index of the matching
- * ticket in another version of the order, or NO_TICKET. */
+/* The tickets of an order version. For each ticket, `place` is its seat or area, and `partner` is
+ * the index of the matching ticket in another version of the order, or NO_TICKET. */
 struct ticket_list {
     uint32_t count;
     const struct place *place[ORDER_SEATS_MAX];
@@ -98,7 +98,7 @@ static void list_tickets(const struct order *o, struct ticket_list *out)
     }
 }
 
-/* How similar the places of two tickets must be for them to be paired, from strict to loose. */
+/* What two tickets must have in common to be matched, from strict to loose. */
 enum likeness { SAME_PLACE_AND_TYPE, SAME_PLACE, SAME_TYPE, ANY_PLACE };
 
 /* Returns true if two places agree in the properties that `likeness` names. */

@@ -31,8 +31,8 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
 }
 
 /* Stores `value`, the encoded job counts of an owner's queues, under `key`. `old` is the key's
- * current node, or NULL. Most changes alter only two nearby bytes, so they are made in place, which
- * saves an allocation and a tree search per job. */
+ * current node, or NULL. Most updates alter only two nearby bytes, so the stored value is patched
+ * in place if possible. That saves an allocation and a tree search per job. */
 static int set_counts(struct store *s, struct kv_node *old, struct span key, struct span value,
                       struct error *e)
 {
@@ -133,7 +133,8 @@ static int unlink_job(struct store *s, const struct job *job, struct job_queue *
     return rc;
 }
 
-/* Adds a new job, unless its ID or its deduplication key is in use. */
+/* Adds the job that the effect describes, and counts it in `change`. Returns ERR_CONFLICT if its ID
+ * or its deduplication key is in use. */
 static int add_job(struct store *s, const struct effect *f, struct job_queue *change,
                    struct error *e)
 {
@@ -177,12 +178,13 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;
-    job.state = JOB_WAITING; /* The time in its ID has passed, so it is due. */
+    job.state = JOB_WAITING; /* The job is due at once, because the time in its ID has passed. */
     job.error = SPAN_EMPTY;
     return job;
 }
 
-/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. */
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. `change` accumulates the resulting changes
+ * to its queue's counts. */
 static int change_job(struct store *s, const struct effect *f, const struct job *job,
                       struct job_queue *change, struct error *e)
 {
@@ -252,8 +254,8 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
         !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
-    /* Look up the owner's counts first. The previous job effect probably set this key last, so
-     * kv_find() still has it cached. */
+    /* Look up the owner's job counts before any other key. The previous job effect probably wrote
+     * them last, so kv_find() still has them cached. */
     struct job_key k;
     struct span owner_key = job_owner_key(&k, change.owner);
     struct kv_node *counts = kv_find(s, owner_key);

@@ -95,8 +95,9 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 
 /* ---- Writing entries ---- */
 
-/* Sets a ledger entry's event to the order's first event, and its currency to that of the first of
- * the order's events that has one. Removed events are skipped. */
+/* Sets a ledger entry's event and currency from its order. The event is that of the order's first
+ * place. The currency is the first one found among the order's events. Removed events are
+ * skipped. */
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
@@ -147,7 +148,8 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
     return 0;
 }
 
-/* Validates an entry and appends it to the ledger. */
+/* Validates an entry and appends it to the ledger. `slot` is the slot of the entry's order, or 0 if
+ * that order has been dropped. */
 static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *entry, struct error *e)
 {
     struct ledger *l = &s->ledger;
@@ -181,8 +183,8 @@ static void set_money(const struct effect *f, enum ledger_kind kind, struct ledg
     entry->reference = f->text;
 }
 
-/* Appends the ledger entries for any change in the order's tickets since its previous entry, and
- * for the effect's payment, if it has one. */
+/* Appends the ledger entries that record how an order's tickets have changed since its previous
+ * entry. If the effect is a payment, the first of these entries records the payment too. */
 static int record_sale(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = 0;

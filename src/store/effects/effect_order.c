@@ -16,8 +16,9 @@ int fail_no_order(struct span id, struct error *e)
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
-/* Sets an event's `index` to the current log index. If `sold` is true, it also records that the
- * event has had an order, after which its currency cannot change. */
+/* Records that an event was changed by the current log entry, by setting its `index`. If `sold` is
+ * true, this also records that the event has had an order, after which its currency cannot
+ * change. */
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;

@@ -27,7 +27,8 @@ static int fail_not_held(const struct store *s, const struct order *o, const str
                      SPAN_ARG(label), want->number & PLACE_AREA ? " in that quantity" : "");
 }
 
-/* Moves `count` places, with their share of the price, from `from` to the `taken` list. */
+/* Moves `count` places, with their share of the price, from the order item `from` to the list
+ * p->taken. */
 static void move_part(struct parts *p, struct place *from, uint32_t count)
 {
     struct place *to = &p->taken[p->taken_count++];
@@ -90,8 +91,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
     return 0;
 }
 
-/* Splits order o. It keeps the places in p->kept, and a new order with the ID f->id2 gets those in
- * p->taken. */
+/* Splits order `o` in two. The order keeps the places in p->kept, and a new order with the ID
+ * f->id2 gets those in p->taken. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {

@@ -1,10 +1,11 @@
-/* Implements EFFECT_TAKE, which creates an order or confirms an expired one late. This is the
- * store's hottest path. It allocates only the order and, for a new customer, the customer. */
+/* Implements EFFECT_TAKE, which creates an order or reserves the seats of an expired order again.
+ * This is the store's hottest path. It allocates only the order and, for a new customer, the
+ * customer. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Sets an order version's status, times, price and policy from EFFECT_TAKE. An expiry time makes it
- * a hold. */
+/* Sets an order version's status, times, price and policy version from an EFFECT_TAKE. The order is
+ * held if the effect has an expiry time, and booked otherwise. */
 static void set_take_fields(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);
@@ -54,7 +55,7 @@ static bool same_seats(const struct effect_places *p, const struct order *o)
     return same;
 }
 
-/* Confirms an expired order late, by taking the same seats again in a new version of that order. */
+/* Holds or books an expired order again, provided that its original seats are still available. */
 static int confirm_late(struct store *s, const struct effect *f, struct effect_places *p,
                         struct error *e)
 {

@@ -35,10 +35,11 @@ int do_result_drop(struct store *s, const struct effect *f, struct error *e);
 int do_policy_put(struct store *s, const struct effect *f, struct error *e);
 int do_record_set(struct store *s, const struct effect *f, struct error *e);
 /* Installs `to` as the new version of the order in `slot`, or drops the order if `to` is NULL, and
- * updates the index of the affected events. It takes ownership of `to`, even on error. */
+ * marks the affected events as changed. It takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e);
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e);
-/* Sets a valid key, or deletes it if the value is empty. `old` is its current node, or NULL. */
+/* Sets the value of a key, or deletes the key if the value is empty. The caller must have validated
+ * the key. `old` is the key's current node, or NULL. */
 int change_kv(struct store *s, struct kv_node *old, struct span key, struct span value,
               struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
@@ -78,7 +79,7 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e);
  * installed yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
  * They return NULL if out of memory or if the draft is NULL. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
-/* Deletes the fields that have this enum order_field_flag. */
+/* Deletes the draft's optional fields that have `flag`, an enum order_field_flag. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
 /* Copies the per-ticket data of the order version `from` to the matching tickets of the draft. A
  * ticket in a new seat gets the data of a ticket whose seat was released. If the draft has only
@@ -86,11 +87,12 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
  * `keeps_last` is true. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
-/* Deletes the per-ticket rows of each place i of the version `from` for which dropped[i] is true.
- */
+/* Copies the per-ticket data of the order version `from` to the draft, except for the tickets of
+ * each place i for which dropped[i] is true. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped);
-/* Stores the names of the order's places at an event that is about to be removed. */
+/* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can
+ * still show them after the event is removed. */
 int save_place_names(struct store *s, uint32_t slot, const struct event *ev, struct error *e);
 int check_patch(struct span patch, struct error *e);
 

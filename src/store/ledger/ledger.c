@@ -14,7 +14,8 @@ struct ledger_page {
     uint32_t cap;
     /* No entry's time is outside these bounds. An undo does not narrow them. */
     uint64_t earliest_ms, latest_ms;
-    /* One bit per entry. It is set if the entry is its order's newest and a refund is owed. */
+    /* One bit per entry, which is set if the entry is the newest of its order and a refund for that
+     * order is still outstanding. */
     uint64_t owing[PAGE_ENTRIES / 64];
     uint32_t end[PAGE_ENTRIES]; /* The offset in `data` at which each entry ends. */
     uint16_t tag[PAGE_ENTRIES]; /* Part of the hash of each entry's order ID. */
@@ -78,8 +79,9 @@ static bool add_page(struct store *s)
     return true;
 }
 
-/* Enlarges a page for an entry of `bytes` at `position`. Entries have similar sizes, so the page
- * gets what its remaining entries will probably need. Returns false if out of memory. */
+/* Enlarges a page so that an entry of `bytes` bytes fits at `position`. It also reserves the
+ * estimated space for the page's remaining entries, because entries have similar sizes. Returns
+ * false if out of memory. */
 static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
 {
     size_t used = start_of(page, position), needed = used + bytes;
@@ -150,8 +152,8 @@ static void set_owing(struct store *s, uint32_t serial, bool owing)
 }
 
 /* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
- * newest entry. `slot` is its order's slot or 0, `previous` is that order's previous entry, and
- * `owing` is true if a refund is owed after it. */
+ * newest entry. `slot` is the slot of the entry's order or 0, and `previous` is the serial of that
+ * order's previous entry. `owing` is true if a refund is outstanding after the entry. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
@@ -232,8 +234,8 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
     return false;
 }
 
-/* Returns the next serial after `after` that is the newest entry of an order that is owed a refund,
- * or 0. */
+/* Finds the next order with an outstanding refund, and returns the serial of its newest ledger
+ * entry. Only serials greater than `after` are considered. Returns 0 if there is none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {

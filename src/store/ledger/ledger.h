@@ -16,11 +16,13 @@
 #include "base/limits.h"
 #include "store/store.h"
 
-/* Serials have 32 bits. Memory runs out long before this. */
+/* The maximum number of ledger entries. Their serials have 32 bits, but memory runs out long before
+ * this limit. */
 #define LEDGER_ENTRIES_MAX         4000000000u
-/* The most that one order may have received in total, so that no sum overflows. */
+/* The maximum total of the payments for one order, so that no sum overflows. */
 #define LEDGER_TOTAL_MAX           (1000 * PRICE_MAX)
-/* An entry must fit into one block of a snapshot. Further lines go into further entries. */
+/* The maximum number of sale lines in one entry, which must fit into one block of a snapshot. A
+ * larger sale is split over several entries. */
 #define LEDGER_LINES_MAX           256
 #define LEDGER_METHOD_BYTES_MAX    64
 #define LEDGER_REFERENCE_BYTES_MAX 255
@@ -36,7 +38,7 @@ enum ledger_kind {
     LEDGER_KINDS
 };
 
-/* The method of a payment whose details the client did not give. */
+/* The payment method that is recorded if the client did not specify one. */
 #define LEDGER_ELSEWHERE "elsewhere"
 
 /* The running totals of one order. None is negative. */
@@ -44,7 +46,9 @@ struct ledger_account {
     int64_t paid; /* Payments and net transfers, minus the refunds that are owed or already paid. */
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
-    int64_t kept;     /* Non-refundable charges of cancelled tickets, which are part of `paid`. */
+    /* Non-refundable charges that the venue kept when tickets were cancelled. They are part of
+     * `paid`. */
+    int64_t kept;
     /* The client handles payments outside Usher, including those for later price changes. */
     bool elsewhere;
 };
@@ -63,8 +67,8 @@ struct ledger_entry {
     uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
     int64_t amount;        /* Positive, except that it is 0 for LEDGER_SALE. */
-    /* The change in what the order has earned, which is negative for a cancellation. It is the sum
-     * of the lines plus the change in charges, discounts and adjustments. */
+    /* The change in the order's revenue, which is negative for a cancellation. It is the sum of the
+     * sale lines plus the change in charges, discounts and adjustments. */
     int64_t sold;
     struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
@@ -72,7 +76,8 @@ struct ledger_entry {
     struct span currency; /* Empty if the event has none. */
     struct span method;   /* Empty for LEDGER_SALE. */
     struct span reference;
-    struct span user;  /* Empty for a guest and for the node itself. */
+    /* The user who caused the entry. It is empty for a guest and for the node itself. */
+    struct span user;
     struct span lines; /* The encoded sale lines. Read them with ledger_next_line(). */
 };
 
@@ -85,13 +90,13 @@ struct ledger_line {
 
 const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "refund_owed". */
 
-/* Returns ERR_BADARG unless an entry may have this method, reference and date. Each may be empty.
- */
+/* Validates the payment method, reference and time for a ledger entry, each of which may be empty
+ * or 0. Returns 0 or ERR_BADARG. */
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e);
 
-/* Returns the serial of the first entry of the oldest in-flight group, and sets *count to the
- * number of its entries. Call it where store_changes() may be called. */
+/* Returns the serial of the first ledger entry that the oldest in-flight group added, and sets
+ * *count to how many it added. Like store_changes(), call it just before store_group_commit(). */
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial of the newest one. */
 uint32_t ledger_count(const struct store *s);
@@ -104,19 +109,19 @@ bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
  * there is none. Blocks of entries outside the period are skipped without being read. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out);
-/* Returns the first serial after `after` that is the newest entry of an order to which a refund is
- * owed, or 0 if there is none. */
+/* Finds the next order with an outstanding refund, and returns the serial of its newest ledger
+ * entry. Only serials greater than `after` are considered. Returns 0 if there is none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after);
-/* Returns the serial of an order's newest entry, or 0. Follow `previous` for the others. If the
- * order has been dropped, this scans two bytes per entry of the ledger. */
+/* Returns the serial of an order's newest ledger entry, or 0. Follow `previous` to reach the older
+ * ones. For a dropped order, this has to scan the whole ledger, reading two bytes per entry. */
 uint32_t ledger_newest(const struct store *s, struct span order);
 
 /* The part of an order's `paid` and `owed` totals that comes from one payment. */
 struct payment_share {
     int64_t paid, owed;
 };
-/* Returns how much of the payment with serial `payment` an order still has, and how much of it is
- * owed as a refund. `newest` is the serial of the order's newest entry. */
+/* Returns how much of the payment with serial `payment` still counts as paid for an order, and how
+ * much of it must still be refunded. `newest` is the serial of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment);
 
 /* Returns an order's payment totals. A booked order without ledger entries predates feature level

@@ -21,8 +21,8 @@ const char *ledger_kind_name(enum ledger_kind kind)
     return names[kind];
 }
 
-/* The most bytes of a varint. Every booking encodes an entry, so the encoders reserve their space
- * once and then write without checks. */
+/* The maximum length of a varint. Every booking encodes a ledger entry, so for speed the encoders
+ * reserve the worst-case space once and then write without bounds checks. */
 #define VARINT_BYTES_MAX ((size_t)10)
 
 /* Writes a varint, and returns the position after it. */

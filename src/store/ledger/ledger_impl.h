@@ -9,8 +9,8 @@ struct ledger {
     struct ledger_page **pages;
     uint32_t pages_len, pages_cap;
     uint32_t count;
-    /* The serial and account of the entry that was staged last. The response to a booking reads
-     * this account, which then needs no decoding. */
+    /* The serial and account totals of the entry most recently passed to ledger_stage(). They are
+     * cached so that the response to a booking does not have to decode that entry. */
     uint32_t staged;
     struct ledger_account staged_account;
     struct buf entry, lines, totals; /* Scratch space for the entry that is being written. */

@@ -23,7 +23,8 @@ int ledger_check_details(const struct store *s, struct span method, struct span 
     return 0;
 }
 
-/* Reads the entry before `entry` of the same order, or an empty entry if there is none. */
+/* Reads the previous ledger entry of the order that `entry` belongs to. Sets *out to a zeroed entry
+ * if there is none. */
 static void read_previous(const struct store *s, const struct ledger_entry *entry,
                           struct ledger_entry *out)
 {
@@ -34,8 +35,8 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
     }
 }
 
-/* Returns how much of the payment with serial `payment` an order still has, and how much of it is
- * owed as a refund. `newest` is the serial of the order's newest entry. */
+/* Returns how much of the payment with serial `payment` still counts as paid for an order, and how
+ * much of it must still be refunded. `newest` is the serial of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };
@@ -52,8 +53,8 @@ struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32
     return share;
 }
 
-/* Applies a refund or an outgoing transfer to the entry's account. Returns ERR_CONFLICT if the
- * amount exceeds what the order has left of that payment (invariant L2). */
+/* Updates an entry's account totals for a refund, an owed refund or an outgoing transfer. Returns
+ * ERR_CONFLICT if the amount exceeds what is left of the payment entry->payment (invariant L2). */
 static int withdraw(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct payment_share share = ledger_share(s, entry->previous, entry->payment);
@@ -96,8 +97,8 @@ static bool has_amounts(const struct store *s, uint32_t newest)
     return entry.amount != 0 || entry.sold != 0;
 }
 
-/* Starts an entry's totals from those of its order's previous entry. Returns ERR_CONFLICT if the
- * currency has changed although money was recorded. */
+/* Initializes an entry's account totals from its order's previous entry. Returns ERR_CONFLICT if
+ * the order's currency has changed after an amount was recorded for it. */
 static int carry_totals(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_entry before;

@@ -157,8 +157,8 @@ struct body *body_make(struct store *s, struct chart_cell *chart, struct span at
     return b;
 }
 
-/* Allocates a body's seat and area arrays in one block, with everything free. Returns false if out
- * of memory. */
+/* Allocates the seat and area arrays for a version of an event's settings, in one block. All seats
+ * start as available. Returns false if out of memory. */
 bool body_alloc_seats(struct store *s, struct body *b)
 {
     uint32_t seats = chart_seats(b->chart->chart), areas = chart_areas(b->chart->chart);
@@ -176,8 +176,8 @@ bool body_alloc_seats(struct store *s, struct body *b)
     return true;
 }
 
-/* Frees a body. Its seat and area arrays are freed too, unless the body `keep` (which may be NULL)
- * shares them. */
+/* Frees a version of an event's settings. Its seat and area arrays are freed too, unless the
+ * version `keep` (which may be NULL) shares them. */
 void body_free(struct store *s, struct body *b, const struct body *keep)
 {
     if (b == NULL) {
@@ -216,8 +216,8 @@ static uint64_t body_hash(const struct event_object *ev)
                            (uint64_t)b->currency_len << 8 | b->open);
 }
 
-/* Returns the hash of an event's `index` and `sold` fields. It is separate from the body's hash so
- * that it is cheap to update on every booking. */
+/* Returns the digest contribution of an event's `index` and `sold` fields. They are hashed
+ * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));

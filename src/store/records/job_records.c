@@ -16,7 +16,8 @@
 #define PAUSE_PREFIX "\1job-pause/"
 #define TIME_DIGITS  10
 
-/* The ranges of a queue's keys. The first three are the job states. */
+/* A queue's keys are divided into ranges: one for each of the three job states, one for retry times
+ * and one for deduplication keys. */
 enum { RANGE_SCHEDULE = JOB_STATES, RANGE_DEDUPLICATION };
 static const char range_letters[] = "wfdtk";
 

@@ -13,7 +13,8 @@ struct job_key {
 
 /* These functions build a key in `k` and return it. */
 struct span job_record_key(struct job_key *k, const struct job *job);
-struct span job_schedule_key(struct job_key *k, const struct job *job); /* For a failing job. */
+/* Builds the key that records when a failing job is attempted again. */
+struct span job_schedule_key(struct job_key *k, const struct job *job);
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
 struct span job_owner_key(struct job_key *k, struct span owner);
 /* Builds the key that marks a queue, an owner or all jobs as paused. An owner's key is a prefix of
@@ -21,8 +22,8 @@ struct span job_owner_key(struct job_key *k, struct span owner);
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);
-/* An owner's value is a sequence of queues. job_queue_read() returns false at its end, and does not
- * set the owner. */
+/* These encode and decode the job counts of one queue. The value of an owner's key is a sequence of
+ * such records. job_queue_read() returns false at the end, and does not set q->owner. */
 void job_queue_put(struct buf *out, const struct job_queue *q);
 bool job_queue_read(struct reader *r, struct job_queue *q);
 

@@ -68,7 +68,7 @@ uint64_t name_hash(const struct name *n)
 }
 
 /* Adds an interned name to the store and its digest if `present` is true, and otherwise removes it.
- * It must be the newest name. */
+ * Only the newest name can be removed. */
 void name_link(struct store *s, struct name *n, bool present)
 {
     uint64_t hash = text_hash(span_make(n->text, n->len));

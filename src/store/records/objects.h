@@ -20,9 +20,9 @@ struct order_record {
     uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
-    uint32_t chain;                        /* Overflow link of the hash table by ID. */
-    uint32_t ledger;                       /* Serial of the order's newest ledger entry, or 0. */
-    uint32_t unused;                       /* Keeps `pos` in the last four bytes. */
+    uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
+    uint32_t ledger; /* Serial of the order's newest ledger entry, or 0. */
+    uint32_t unused; /* Keeps `pos` in the last four bytes. */
     /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
     uint32_t pos;
 };
@@ -31,8 +31,9 @@ struct customer {
     uint64_t hash;
     uint32_t number, refs; /* `refs` counts order versions, including those in undo records. */
     uint32_t first, last;  /* List of the customer's orders, sorted by serial. */
-    /* The first event at which the customer had places, or 0. Its counts are stored here instead of
-     * in a `struct pair`. It never changes once set. */
+    /* The number of the first event at which the customer had places, or 0. The customer's counts
+     * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
+     * changes. */
     uint32_t home;
     struct customer_use home_use; /* Places in live orders at the `home` event. */
     uint8_t len;
@@ -47,8 +48,9 @@ struct customer_ref {
     uint32_t chain;
 };
 
-/* The number of live places that one customer has at an event other than their home event. The pair
- * is removed when both counts are zero. */
+/* The numbers of held and booked places that one customer has at one event. The counts for the
+ * customer's first event are in customer.home_use instead. A pair is removed when both counts are
+ * zero. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;
@@ -73,7 +75,7 @@ struct body {
     struct area_use *areas;
     /* The event's seat counts, saved while this body is not current. */
     uint32_t counts[SEAT_STATUS_COUNT];
-    uint64_t seat_sum; /* The event's seat_sum, saved in the same way. */
+    uint64_t seat_sum; /* The event's sum of seat hashes, saved while this body is not current. */
     bool open;
     uint8_t ruleset_len, currency_len;
     uint32_t attributes_len;
@@ -84,13 +86,15 @@ struct event_object {
     struct event pub; /* Must be first, so that an event pointer can be cast to an event_object. */
     struct body *body;
     uint64_t seat_sum;
-    uint64_t hash;        /* Hash of the fields that change only with the body. */
+    uint64_t hash;        /* Hash of the event's ID, chart and settings. */
     bool sold;            /* The event has had an order, so its currency is fixed. */
     uint32_t first, last; /* List of orders whose first place is at this event, by serial. */
-    uint32_t *extra;      /* Slots of other orders with places at this event, by serial. */
+    /* Slots of the orders that have places at this event but whose first place is at another event,
+     * sorted by serial. */
+    uint32_t *extra;
     uint32_t extra_len, extra_cap;
-    uint32_t next, prev;   /* List of all events, by number. */
-    uint32_t chain;        /* Overflow link of the hash table by ID. */
+    uint32_t next, prev; /* List of all events, by number. */
+    uint32_t chain; /* Next event number in the overflow chain of the hash table of event IDs. */
     uint32_t fields_epoch; /* Epoch of the last snapshot that wrote the event's own fields. */
     uint32_t blocked_seats_epoch; /* Epoch of the last snapshot that wrote its blocked seats. */
     uint8_t id_len;
@@ -99,7 +103,8 @@ struct event_object {
 
 struct kv_node {
     struct tree_node node; /* Node in store.kv. */
-    /* Epoch of the last snapshot that wrote this node or was running at its creation. */
+    /* A snapshot skips this node if its epoch equals this value, which means that it has already
+     * written the node or began before the node was created. */
     uint32_t epoch;
     uint32_t value_len;
     char text[]; /* The key, followed by the value. */
@@ -112,7 +117,8 @@ struct result_entry {
     uint32_t args[2], index_low, time_low;
     uint16_t index_high, time_high;
     uint16_t code, spare;
-    /* The orders concerned. The serial shows whether the slot still holds the same order. */
+    /* The slots of up to two orders that the request affected. Each serial shows whether the slot
+     * still holds the same order. */
     uint32_t slot[2], serial[2];
     uint32_t chain;
 }; /* 60 bytes, because no field needs more than 4-byte alignment. */
@@ -147,7 +153,7 @@ struct blob_object { /* A cluster record. */
 
 /* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {
-    uint32_t key; /* Coarse time. Ties are resolved by reading the orders. */
+    uint32_t key; /* The time in units of 1024 ms. Ties are resolved by reading the orders. */
     uint32_t slot;
 };
 struct heap {

@@ -18,8 +18,8 @@ static inline enum seat_status word_status(uint32_t word)
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word);
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word);
 int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e);
-/* Checks that the places are available, without changing anything. `slot` is the order that wants
- * them, whose own places count as free, or 0 for a new order. */
+/* Checks that the places are available, without changing anything. `slot` is the slot of the order
+ * that requests them, or 0 for a new order. That order's current places count as available. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e);
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take);
@@ -35,11 +35,12 @@ static inline struct customer *customer_of(const struct order *o)
     return (struct customer *)((uintptr_t)o->customer - offsetof(struct customer, id));
 }
 /* These add `places`, which may be negative, to a customer's held or booked count at an event. They
- * may create a pair, which must have been reserved. */
+ * may need a new counter (struct pair), which the caller must have reserved in s->pairs. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
-/* Returns the number of the (event, customer) pair, or 0 if it does not exist. */
+/* Returns the pool number of the counter of a customer's places at an event, or 0 if there is
+ * none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
 /* Returns the pseudo customer number under which all places of a ticket type are counted. */
 static inline uint32_t ticket_type_customer(uint32_t type) { return 0x80000000u | type; }
@@ -61,8 +62,8 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields);
-/* Returns whether the order uses a member that was added with feature level 3. Other orders have
- * the same digest and snapshot encoding as in older versions. */
+/* Returns whether the order uses a member that was added with feature level 3. An order that does
+ * not has the same digest and snapshot encoding as in older versions of Usher. */
 static inline bool order_extended(const struct order *o)
 {
     return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0;
@@ -82,7 +83,8 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
 /* ---- Changed order slots (order_slots.c) ---- */
-/* Makes room for the bit of the next unused slot. Returns false if out of memory. */
+/* Grows the bitmap of changed order slots so that it covers the next unused slot. Returns false if
+ * out of memory. */
 bool changed_slots_reserve(struct store *s);
 static inline void mark_slot_changed(struct store *s, uint32_t slot)
 {
@@ -99,7 +101,7 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
 
 /* ---- Events and charts (events.c) ---- */
 bool events_init(struct store *s);
-/* Returns NULL if there is no such event. */
+/* Returns the event with this number, or NULL if there is none. */
 struct event_object *event_at(const struct store *s, uint32_t number);
 struct event_object *event_find(const struct store *s, struct span id);
 uint64_t event_live_places(const struct event_object *ev);
@@ -120,10 +122,12 @@ void chart_cell_unref(struct store *s, struct chart_cell *c);
 /* ---- The policy's key-value data (kv.c) ---- */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value);
 void kv_link(struct store *s, struct kv_node *n, bool present);
-void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to); /* Same key. */
+/* Replaces the entry `from` with `to`, which must have the same key. */
+void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to);
 /* XORs the eight bytes at `offset` in the node's value with `mask`. A second call reverts it. */
 void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask);
-struct kv_node *kv_find(const struct store *s, struct span key); /* NULL if there is none. */
+/* Returns the entry with this key, or NULL if there is none. */
+struct kv_node *kv_find(const struct store *s, struct span key);
 void kv_free(struct store *s, struct kv_node *n);
 
 /* ---- Request results (results.c) ---- */

@@ -16,8 +16,8 @@
 #include "store/records/records.h"
 
 #define RING_PAGE   (1u << RING_SHIFT)
-/* This table is fuller than the others, because there are many results and each is looked up only
- * about once. */
+/* The average number of results per hash table bucket. It is higher than for the other tables,
+ * because there are many results and each is looked up only about once. */
 #define RESULT_LOAD 12
 
 struct result_entry *result_at(const struct store *s, uint64_t at)

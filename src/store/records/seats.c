@@ -80,8 +80,8 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
     return 0;
 }
 
-/* Counts the places before places[i] that are in the same area. An order lists an area more than
- * once if it uses several ticket types there. */
+/* Sums the standing places that the items before places[i] have in the same area as places[i]. An
+ * order lists an area more than once if it uses several ticket types there. */
 static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
 {
     uint32_t n = 0;
@@ -92,7 +92,8 @@ static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
     return n;
 }
 
-/* Checks that the area has capacity for places[i], and temporarily adds them to its held count. */
+/* Checks that a standing area has enough capacity left for the item places[i]. It then temporarily
+ * adds the item to the area's held count, which the caller must restore. */
 static int check_area(struct event_object *ev, const struct place *places, uint32_t i,
                       bool overbook, struct error *e)
 {

@@ -91,7 +91,8 @@ struct order_item {
     struct span id, customer, metadata, fields;
     uint64_t booked_ms;
 };
-/* Decodes an order up to its places. Call place_get() places_count times to read those. */
+/* Decodes an order except for its places. Then call place_get() places_count times to read the
+ * places. */
 bool item_get_order(struct reader *r, struct order_item *out);
 bool place_get(struct reader *r, struct place *p);
 bool item_get_result(struct reader *r, struct result_entry *out);

@@ -88,8 +88,8 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
     return 0;
 }
 
-/* An event's number and its offset in the staging buffer. Events are written in any order but must
- * be added in order of their numbers, so a list of these is sorted first. */
+/* An event's number and its offset in the staging buffer. A snapshot can list events in any order,
+ * but they must be added to the store by ascending number, so an array of these is sorted first. */
 struct staged_event {
     uint32_t number;
     uint32_t at;

@@ -185,8 +185,8 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
     }
 }
 
-/* Writes the key-value entry `old` to the snapshot in progress before it changes, and marks its
- * replacement `fresh` as too new for that snapshot. Either may be NULL. */
+/* Call this before a key-value entry changes. It writes the entry `old` to the snapshot in
+ * progress, and marks its replacement `fresh` so that the snapshot skips it. Either may be NULL. */
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
@@ -236,8 +236,8 @@ static bool reference_shared_objects(struct snapshot *n)
     return true;
 }
 
-/* Writes the committed version of each object that an uncommitted group has changed. The store must
- * be rewound, because those versions are visible only then. */
+/* Writes the committed version of each object that an uncommitted group has changed. The caller
+ * must have called store_rewind(), which makes the committed versions visible. */
 static void write_in_flight_objects(struct store *s)
 {
     for (unsigned i = 0; i < s->groups_len; i++) {
@@ -360,7 +360,8 @@ static bool step_blob(struct snapshot *n, struct span bytes)
     return !n->blob_open;
 }
 
-/* Writes and frees the header of a chart or a policy, whose bytes follow in later blocks. */
+/* Writes the header block of a chart or a policy, and frees the buffer `head`. The object's content
+ * follows in later blocks. */
 static void open_blob(struct snapshot *n, struct buf *head)
 {
     n->failed |= head->failed;

@@ -6,7 +6,8 @@
 
 #include "store/tables/tables.h"
 
-/* Numbers have 30 bits, because a seat stores its order's number and 2 status bits in one word. */
+/* The highest element number. It has 30 bits, because a seat stores its order's number and 2 status
+ * bits in one 32-bit word. */
 #define POOL_NUMBER_MAX ((1u << 30) - 1)
 
 /* Returns the free-list link of element `n`, which is its last 4 bytes. */

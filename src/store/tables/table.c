@@ -20,8 +20,8 @@
 #define BUCKET_SLOTS 15
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
-/* This limit keeps the top four hash bits, which select a bit in `marks`, out of the bucket
- * number. */
+/* The maximum number of buckets. It ensures that the bucket number never uses the top four bits of
+ * a hash, which select a bit in the bucket's `marks`. */
 #define BUCKETS_MAX  (1u << 27)
 
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first. */
@@ -35,8 +35,8 @@ struct table_bucket {
 
 #define PAGE_BYTES (sizeof(struct table_bucket) * PAGE_BUCKETS)
 
-/* Returns the bit that represents this hash in a bucket's `marks`, which summarize its overflow
- * chain. */
+/* Returns the bit for this hash in a bucket's `marks`. That 16-bit filter lets a search skip the
+ * bucket's overflow chain if the bit is not set. */
 static uint16_t mark_of(uint32_t hash) { return (uint16_t)(1u << (hash >> 28)); }
 
 static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
@@ -198,8 +198,8 @@ static bool add_bucket(struct table *t)
     return true;
 }
 
-/* Grows the table for `count` elements, as far as memory allows. This is cheap while the table is
- * empty. */
+/* Grows the table so that it suits `count` elements, as far as memory allows. Growing is cheap
+ * while the table is empty. */
 void table_reserve(struct table *t, uint32_t count)
 {
     while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {

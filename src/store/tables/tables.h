@@ -110,7 +110,7 @@ struct tree_node {
     struct span key; /* Points into the object that contains the node. */
 };
 
-/* The key must not be in the tree yet. */
+/* Inserts a node, whose key must not be in the tree yet. */
 void tree_insert(struct tree_node **root, struct tree_node *n);
 void tree_remove(struct tree_node **root, struct tree_node *n);
 /* Puts `to` in the place of `from`, which must be in the tree and have the same key. */
@@ -124,8 +124,8 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
 /* Returns the first node whose key is greater than `after` (or equal, if `equal` is set), or NULL
  * if there is none. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal);
-/* Returns the node that comes `skip` nodes after the first one whose key is not less than `from`,
- * or NULL if there is none. It takes logarithmic time. */
+/* Finds the first node whose key is not less than `from`, and returns the node `skip` positions
+ * after it, or NULL if there is none. It takes logarithmic time. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip);
 int span_compare(struct span a, struct span b);
 

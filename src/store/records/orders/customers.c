@@ -126,8 +126,9 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Returns the number of places that a customer has held and booked at an event, from the table of
- * (event, customer) pairs. Both are 0 if there is no such pair. */
+/* Looks up how many seats and standing places a customer currently has on hold and how many booked
+ * at an event. It reads the counter for that (event, customer) pair, and returns zeros if there is
+ * none. The counts for the customer's first event are stored in the customer instead. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);

@@ -39,8 +39,8 @@ static uint32_t *previous_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_prev : &r->customer_prev;
 }
 
-/* Returns the order list that `o` belongs in, which is that of the event of its first place. The
- * list's `first` and `last` pointers are NULL if there is no such event. */
+/* Returns the linked list of orders for the event of the order's first place. The list's `first`
+ * and `last` pointers are NULL if there is no such event. */
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
@@ -127,8 +127,8 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
-/* Returns the position at which an order with this serial belongs in the event's sorted array of
- * orders that start at another event. */
+/* Returns the position at which an order with this serial belongs in ev->extra. That sorted array
+ * lists the event's orders whose first place is at another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
@@ -143,8 +143,9 @@ uint32_t extra_position(const struct store *s, const struct event_object *ev, ui
     return low;
 }
 
-/* Adds an order to (`add`) or removes it from the `extra` array of each of its events except the
- * first. That array lists the orders whose first place is at another event. */
+/* Updates the `extra` array of each of an order's events except the first. That array lists the
+ * orders whose first place is at another event. The order is inserted if `add` is true, and removed
+ * otherwise. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {

@@ -11,13 +11,13 @@
 #include "store/order_fields.h"
 #include "store/records/records.h"
 
-/* The most slots that one call of store_next_untyped() examines. */
+/* The maximum number of order slots that one call of store_next_untyped() examines. */
 #define SCAN_SLOTS_MAX 4096
 
 #define GUEST_PREFIX "guest-"
 #define GUEST_DIGITS 32
 
-/* The name of each field in a note. */
+/* The JSON member name of each field in an order's legacy note. */
 static const char *const member_names[ORDER_NOTE_REST] = {
     [ORDER_CHARGES] = "charges",
     [ORDER_CODES] = "codes",
@@ -156,7 +156,8 @@ static bool convert_member(struct span json, enum order_field tag, struct buf *o
     return ok;
 }
 
-/* A note whose members have been converted, but not yet put in the order of their tags. */
+/* The parsed members of an order's legacy JSON note, before they are written in the order of their
+ * field tags. */
 struct parsed_note {
     struct buf values[ORDER_NOTE_REST];
     struct buf rest; /* The other members as JSON, without the closing brace. */

@@ -11,8 +11,8 @@
 
 /* Returns a number that is greater than every slot in use. */
 uint32_t store_slot_end(const struct store *s);
-/* Returns the order in a slot, or NULL if the slot is free. Sets *serial to the order's creation
- * sequence number, which is at least 1, or to 0. */
+/* Returns the order in a slot, and sets *serial to its creation sequence number, which is at least
+ * 1. For a free slot, it returns NULL and sets *serial to 0. */
 const struct order *store_slot_order(const struct store *s, uint32_t slot, uint64_t *serial);
 /* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id);
