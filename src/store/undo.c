@@ -81,6 +81,8 @@ static void apply_event(struct store *s, const struct undo *u, bool forward)
     }
 }
 
+/* Applies an undo record if `forward` is true, and otherwise reverts it. `first` is true when the
+ * change is made for the first time, as opposed to a replay. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
 {
     void *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -195,6 +197,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
+/* Applies the undo record that apply_change() has just written past the end of the open group, and
+ * makes it part of the group. */
 void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);

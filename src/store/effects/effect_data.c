@@ -35,6 +35,8 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
     return 0;
 }
 
+/* Sets a key's value, or deletes the key if `value` is empty, as a change that can be undone. `old`
+ * is the key's current node, or NULL. */
 int change_kv(struct store *s, struct kv_node *old, struct span key, struct span value,
               struct error *e)
 {

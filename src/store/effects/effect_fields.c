@@ -231,6 +231,8 @@ static void put_place_names(struct buf *out, const struct event *ev, uint32_t nu
     order_row_put(out, ORDER_REMOVED_PLACES, &row);
 }
 
+/* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can
+ * still show them after the event is removed. */
 int save_place_names(struct store *s, uint32_t slot, const struct event *ev, struct error *e)
 {
     const struct order *o = record_at(s, slot)->v;

@@ -248,6 +248,8 @@ uint32_t ledger_next_owing(const struct store *s, uint32_t after)
     return 0;
 }
 
+/* Returns the serial of the newest ledger entry of the order with this ID, or 0. If the order has
+ * been dropped, the ledger is searched backward. */
 uint32_t ledger_newest(const struct store *s, struct span order)
 {
     uint32_t slot = order_find(s, order);
@@ -288,6 +290,8 @@ struct ledger_account order_account(const struct store *s, const struct order *o
     return order_account_at(s, o, s->ledger.count);
 }
 
+/* Returns an order's payment totals as of the ledger entry with serial `last`. A booked order
+ * without entries predates the ledger, and counts as paid outside Usher. */
 struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last)
 {
     struct ledger_entry entry;

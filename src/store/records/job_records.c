@@ -58,6 +58,7 @@ void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JO
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
 }
 
+/* Returns true if `id` consists of exactly JOB_ID_BYTES digits of Crockford's base 32. */
 bool job_id_valid(struct span id)
 {
     bool valid = id.len == JOB_ID_BYTES;

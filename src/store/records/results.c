@@ -136,6 +136,8 @@ uint64_t result_hash(const struct result_entry *r)
     return hash64_seed(&plain, sizeof plain, SEED_RESULT);
 }
 
+/* Returns the zeroed next entry of the result ring, which must have been reserved. The caller fills
+ * it in and adds it with results_link(). */
 struct result_entry *result_push(struct store *s)
 {
     struct result_entry *r = result_at(s, s->results.tail);

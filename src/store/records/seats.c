@@ -136,6 +136,9 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
     }
 }
 
+/* Checks that seats and standing places are available to the order in `slot`, or to a new order if
+ * `slot` is 0. It marks each one temporarily to detect duplicates, and restores them all before it
+ * returns. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e)
 {

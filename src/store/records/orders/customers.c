@@ -76,6 +76,8 @@ struct customer *customer_find(const struct store *s, struct span id)
     return find_hashed(s, id, id_hash(id));
 }
 
+/* Finds or creates the customer with this ID, and returns a new reference to it, or NULL if out of
+ * memory. */
 struct customer *customer_intern(struct store *s, struct span id)
 {
     uint64_t hash = id_hash(id);
@@ -157,6 +159,8 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
+/* Adds `places`, which may be negative, to a customer's booked or held count at an event. The
+ * counts for the customer's first event (c->home) are stored in the customer itself. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places)
 {

@@ -178,6 +178,8 @@ static uint32_t count_pairs(const struct order *o)
     return pairs;
 }
 
+/* Reserves the memory that order_swap() needs to install the order version `to`, which may be NULL.
+ * Returns false if out of memory. */
 bool order_reserve(struct store *s, const struct order *to)
 {
     if (to == NULL) {
