@@ -6,8 +6,8 @@
 
 #include "base/limits.h"
 
-/* Returns the delay after this many consecutive failures: 1 s, 2 s, 4 s and so on, up to 10
- * minutes. `random` varies it by up to 25 % in either direction, to spread out retries. */
+/* Returns the retry delay after `failures` consecutive failures: 1 s, 2 s, 4 s and so on, up to 10
+ * minutes. `random` varies the delay by up to 25 % in either direction, to spread out retries. */
 static inline uint64_t backoff_ms(uint32_t failures, uint32_t random)
 {
     uint64_t ms = BACKOFF_MIN_MS;

@@ -22,8 +22,8 @@ void buf_clear(struct buf *b)
     b->failed = false;
 }
 
-/* Empties the buffer for reuse, and frees its memory if its capacity exceeds `kept` bytes or it has
- * failed. */
+/* Empties the buffer for reuse. Its memory is freed if its capacity exceeds `kept` bytes or if an
+ * allocation has failed. */
 void buf_recycle(struct buf *b, size_t kept)
 {
     if (b->cap > kept || b->failed) {
@@ -94,7 +94,8 @@ void buf_put_u16(struct buf *b, uint16_t v) { put_le(b, v, 2); }
 void buf_put_u32(struct buf *b, uint32_t v) { put_le(b, v, 4); }
 void buf_put_u64(struct buf *b, uint64_t v) { put_le(b, v, 8); }
 
-/* Writes a varint at `to`, which has space for 10 bytes, and returns its end. */
+/* Writes a varint at `to`, which must have space for 10 bytes, and returns the position after
+ * it. */
 static uint8_t *write_varint(uint8_t *to, uint64_t v)
 {
     for (; v >= 0x80; v >>= 7) {

@@ -38,13 +38,14 @@ void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. *
 void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
 /* Empties the buffer for reuse, and frees its memory if the capacity exceeds `kept` bytes. */
 void buf_recycle(struct buf *b, size_t kept);
-/* Returns a copy without spare capacity. The copy has `failed` set if `b` has, or if memory runs
- * out. */
+/* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
+ * is set or if memory runs out. */
 struct buf buf_copy(const struct buf *b);
 bool buf_grow(struct buf *b, size_t more);
 
-/* Ensures capacity for `more` bytes, and returns false if that fails. This and the following fast
- * paths are inline because one booking writes and reads hundreds of small pieces. */
+/* Ensures capacity for `more` additional bytes, and returns false if that fails. This function and
+ * the other fast paths below are inline because one booking writes and reads hundreds of small
+ * pieces. */
 static inline bool buf_reserve(struct buf *b, size_t more)
 {
     return (!b->failed && b->cap - b->len >= more) || buf_grow(b, more);
@@ -81,7 +82,8 @@ static inline void buf_put_varint(struct buf *b, uint64_t v)
         buf_put_varint_long(b, v);
     }
 }
-void buf_put_svarint(struct buf *b, int64_t v); /* Uses zigzag encoding. */
+/* Appends a signed integer as a zigzag-encoded varint. */
+void buf_put_svarint(struct buf *b, int64_t v);
 /* Writes a varint length, then the bytes. */
 void buf_put_bytes(struct buf *b, const void *data, size_t len);
 void buf_put_span(struct buf *b, struct span s);
@@ -105,7 +107,7 @@ static inline uint64_t reader_varint(struct reader *r)
 }
 int64_t reader_svarint(struct reader *r);
 struct span reader_bytes(struct reader *r); /* Reads a varint length, then the bytes. */
-/* Returns NULL if too few bytes are left. */
+/* Consumes `len` bytes and returns a pointer to them, or NULL if too few are left. */
 const uint8_t *reader_raw(struct reader *r, size_t len);
 size_t reader_left(const struct reader *r);
 

@@ -37,6 +37,8 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
+/* Returns the first built-in file in the source folder `path`, or NULL. Sets *name_len to the
+ * length of the folder's prefix in the file's name, including the slash. */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = take_below_lua(&path);

@@ -22,8 +22,9 @@ extern const struct embed_rename embed_renames[]; /* The last entry's `former` i
 const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
 /* These find a built-in file or folder by its path in the source tree, such as
- * "lua/hooks/mirror.lua", so that an installed binary can use it. They return NULL if it does not
- * exist. For a folder, the result is its first file, and the others follow in embed_files. */
+ * "lua/hooks/mirror.lua", so that such paths also work with an installed binary. They return NULL
+ * if the path does not exist. For a folder, the result is its first file, and the other files
+ * follow in embed_files. */
 const struct embed_file *embed_find_path(const char *path);
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 

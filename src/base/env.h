@@ -45,12 +45,14 @@ struct env_job {
     void (*run)(struct env_job *job);
     void (*done)(struct env_job *job); /* Runs on the event loop, exactly once. */
     void *arg;
-    bool urgent; /* Requests are waiting for this job, so it may get its own thread. */
-    /* The job is long and no request waits for it, so it has the lowest priority. Its `run` must
-     * call rest() often. */
+    /* Requests are waiting for this job, so the implementation may give it its own thread. */
+    bool urgent;
+    /* The job is long and no request waits for it, so it has the lowest priority. Its `run`
+     * function must call env_ops.rest() often. */
     bool background;
-    /* If not NULL, `run` does nothing but perform this write and store its result. The
-     * implementation may then perform the write itself instead of calling `run`. */
+    /* An optional description of the job's work. If it is set, `run` must do nothing but perform
+     * this write and store its result, so the implementation may perform the write itself instead
+     * of calling `run`. */
     struct env_write *write;
     struct env_job *next; /* This and the following members belong to the implementation. */
     void *naps;
@@ -64,8 +66,9 @@ struct env_job {
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
-    /* Allows the callback to run after the other deferred callbacks, the iteration's sends and the
-     * start of its jobs. Disks and followers can then work while clients get their responses. */
+    /* If true, the callback may be postponed until the other deferred callbacks have run and the
+     * iteration has sent its data and started its jobs. Disks and followers can then work while
+     * clients get their responses. */
     bool late;
     struct env_defer *next;
     bool pending;
@@ -77,7 +80,8 @@ enum env_open {
     ENV_CREATE = 4,    /* Creates the file if it does not exist. */
     ENV_EXCLUSIVE = 8, /* With ENV_CREATE, fails if the file exists. */
     ENV_TRUNCATE = 16,
-    ENV_DIRECT = 32, /* For env_write: synced data does not stay in the page cache. */
+    /* Opens the file for use with struct env_write. Synced data does not stay in the page cache. */
+    ENV_DIRECT = 32,
 };
 
 /* The callbacks of a stream, which all run on the event loop. `closed` is called exactly once, as
@@ -110,16 +114,16 @@ struct env_ops {
     void (*timer_free)(struct env_timer *t);
 
     /* defer() schedules d->cb for the end of this event loop iteration, unless it is already
-     * pending. Callbacks run in the order of the calls, and those that they defer run in the same
-     * iteration. It may be called from any callback, and before the loop starts. undefer() cancels
-     * a pending callback. */
+     * pending. Callbacks run in the order in which they were deferred. A callback that is deferred
+     * by another one still runs in the same iteration. defer() may be called from any callback, and
+     * before the loop starts. undefer() cancels a pending callback. */
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
     /* Hints that an event is expected soon, so the loop should poll instead of sleeping until the
      * monotonic time `until_ns`. If it is called several times, the latest time applies. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
-    /* Jobs run concurrently and finish in any order. */
+    /* Starts a job on a worker thread. Jobs run concurrently and finish in any order. */
     void (*job)(struct env *env, struct env_job *job);
     /* Pauses a background job if it has run long enough. The job's `run` calls this after every few
      * dozen microseconds of work. */

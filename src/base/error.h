@@ -51,8 +51,9 @@ enum error_code {
  * these numbers, so they must never change. */
 enum error_reason {
     REASON_NONE = 0,
-    REASON_REQUEST_ID_REUSED = 1, /* CONFLICT: the ID was used before with other arguments */
-    REASON_UNKNOWN_COMMAND = 2,   /* NOTFOUND: no command has this name */
+    /* A CONFLICT error because the request ID was used before with other arguments. */
+    REASON_REQUEST_ID_REUSED = 1,
+    REASON_UNKNOWN_COMMAND = 2, /* A NOTFOUND error because no command has the given name. */
 };
 
 #define ERROR_MESSAGE_BYTES 400
@@ -62,7 +63,7 @@ struct error {
     int code;   /* An enum error_code, or 0 if there is no error. */
     int reason; /* An enum error_reason. error_set() resets it, so assign it afterwards. */
     char message[ERROR_MESSAGE_BYTES];
-    char hint[ERROR_HINT_BYTES]; /* What the user can do about it, or "". */
+    char hint[ERROR_HINT_BYTES]; /* Advice on what the user can do about the error, or "". */
 };
 
 /* Fills in `e` (which may be NULL) and returns `code`, so that callers can write `return
@@ -78,7 +79,8 @@ void error_prefix(struct error *e, const char *fmt, ...)
     __attribute__((format(printf, 2, 3), cold));
 void error_clear(struct error *e);
 
-const char *error_wire(int code);                  /* For example "TAKEN"; "INTERNAL" if unknown. */
+/* Returns a code's public name, such as "TAKEN", or "INTERNAL" for an unknown code. */
+const char *error_wire(int code);
 int error_http(int code);                          /* The HTTP status, for example 409. */
 const char *error_text(int code);                  /* The default message. */
 int error_from_wire(const char *wire, size_t len); /* The code for a public name, or 0. */

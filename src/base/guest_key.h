@@ -1,7 +1,9 @@
-/* Signs and verifies guest keys, with which a link lets a browser act as a guest of the shop.
+/* Signs and verifies guest keys. A link that contains such a key lets a browser act as a particular
+ * guest of the shop.
  *
- * A guest's own token cannot be recovered from the customer ID, which is its hash. A signed key
- * instead contains the ID and a MAC under the cluster's ticket key, so nothing has to be stored. */
+ * The link cannot contain the guest's own token, because the cluster knows only the customer ID,
+ * which is the token's hash. A guest key instead contains the customer ID and a MAC under the
+ * cluster's ticket key, so nothing has to be stored. */
 #ifndef USHER_BASE_GUEST_KEY_H
 #define USHER_BASE_GUEST_KEY_H
 
@@ -10,10 +12,11 @@
 #define GUEST_KEY_BYTES      40       /* The length of a key, which is in base64url. */
 #define GUEST_CUSTOMER_BYTES (6 + 32) /* "guest-" followed by 32 hexadecimal digits. */
 
-/* Writes the NUL-terminated key of a customer. Returns false if `secret` is empty or the customer
- * is not a guest. */
+/* Creates the guest key for a customer ID, and writes it to `key` with a final NUL. Returns false
+ * if `secret` is empty or the customer is not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1]);
-/* Writes the NUL-terminated customer ID of a key. Returns false unless `secret` signed the key. */
+/* Verifies a guest key, and writes the customer ID that it contains to `customer` with a final NUL.
+ * Returns false unless the key was signed with `secret`. */
 bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1]);
 
 #endif

@@ -18,7 +18,8 @@
 struct heap_rules {
     size_t item_bytes;
     bool (*before)(const void *context, const void *a, const void *b);
-    /* Reports an item's new index, for owners that remove items later. May be NULL. */
+    /* Called with an item's new index whenever the item moves, so that the owner can remove it
+     * later. May be NULL. */
     void (*moved)(void *context, const void *item, size_t at);
 };
 

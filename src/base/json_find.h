@@ -16,7 +16,8 @@ int64_t json_find_int(struct span object, const char *name, int64_t fallback);
 /* Sets *raw to the JSON text of the next element of the list that `s` is in: call it after
  * json_next() has returned JSON_LIST. Returns false at the end of the list or on malformed text. */
 bool json_next_element(struct json_scan *s, struct span *raw);
-/* Returns the last element of a list; it is empty if there is none. The cost is linear. */
+/* Returns the JSON text of a list's last element, or an empty span if there is none. It scans the
+ * whole list. */
 struct span json_last_element(struct span list);
 
 #endif

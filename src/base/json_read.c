@@ -197,8 +197,8 @@ static const char *skip_digits(const char *p, const char *end)
     return p;
 }
 
-/* Parses a number in the C locale. libedit sets the user's locale, which may have another decimal
- * separator. */
+/* Parses a floating-point number in the C locale. The process may use a locale with another decimal
+ * separator, because libedit switches to the user's locale. */
 static double to_double(const char *text)
 {
     static locale_t c_locale;
@@ -406,6 +406,9 @@ enum json_token json_next(struct json_scan *s)
     return s->state == WANT_KEY || s->state == WANT_KEY_OR_END ? read_key(s) : read_value(s);
 }
 
+/* Skips the rest of the value whose first token, `first`, was just returned, and sets *raw to the
+ * value's source text. `from` is the position before that token. Returns false if the value is
+ * invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw)
 {
     unsigned depth = s->depth;

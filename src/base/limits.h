@@ -2,30 +2,34 @@
 #ifndef USHER_BASE_LIMITS_H
 #define USHER_BASE_LIMITS_H
 
-/* IDs appear in commands, logs and URLs. 128 bytes are enough for any UUID scheme. */
+/* The longest ID. IDs appear in commands, logs and URLs, and 128 bytes are enough for any UUID
+ * scheme. */
 #define ID_BYTES_MAX            128
-/* Seat labels are printed on tickets, so they are short. */
+/* The longest seat label. Labels are printed on tickets, so they are short. */
 #define SEAT_LABEL_BYTES_MAX    64
-/* Event attributes and order metadata are meant for short notes, not documents. */
+/* The largest JSON text for event attributes or order metadata, which are meant for short notes,
+ * not documents. */
 #define JSON_TEXT_BYTES_MAX     (64 * 1024)
 #define JSON_DEPTH_MAX          64
-/* These bound a JSON text that a script encodes in one call, which blocks the event loop for up to
- * about 300 ms. */
+/* These limit the size and the number of values of a JSON text that a script encodes in one call.
+ * Encoding the largest one blocks the event loop for about 300 ms. */
 #define JSON_BYTES_MAX          (32 << 20)
 #define JSON_VALUES_MAX         2000000
 /* The largest value that a policy can store under one key. */
 #define KV_VALUE_BYTES_MAX      (64 * 1024)
 /* The most seats in one order, which is the largest party that Usher accepts at once. */
 #define ORDER_SEATS_MAX         1000
-/* The most charges on one order. A venue has two or three, and an order for several events has
- * those of each event. */
+/* The maximum number of charges, such as fees, on one order. A venue has two or three, and an order
+ * for several events has the charges of each event. */
 #define ORDER_CHARGES_MAX       32
 #define CHARGE_TEXT_BYTES_MAX   60
 /* The most seats in a chart: ten times the largest stadium. */
 #define CHART_SEATS_MAX         1000000
-/* A seat's category and flags share 16 bits. A real venue has at most a few dozen categories. */
+/* The maximum number of categories in a chart. A seat's category and flags share 16 bits, and a
+ * real venue has at most a few dozen categories. */
 #define CHART_CATEGORIES_MAX    1000
-/* A chart's index needs the numbers of all seats and areas to stay below 2^20. */
+/* The maximum number of standing areas in a chart. The chart's index needs the numbers of all seats
+ * and areas to stay below 2^20. */
 #define CHART_AREAS_MAX         10000
 /* The largest capacity of a standing area, which is enough for any city square. */
 #define CHART_AREA_CAPACITY_MAX 10000000
@@ -38,11 +42,12 @@
 /* A batch stops growing at this size, so that writing one entry takes about 1 ms. */
 #define BATCH_BYTES_SOFT        (256 * 1024)
 #define BATCH_REQUESTS_MAX      1024
-/* The most log entries in flight: one being written, one being sent, and one spare. */
+/* The maximum number of log entries in flight: one being written, one being sent, and one spare. */
 #define PIPELINE_ENTRIES_MAX    3
-/* The most bytes of log entries that the leader may have appended but not yet written to its own
- * disk, while the followers commit without it. This is about two seconds of the heaviest load. A
- * disk that is further behind has stalled, and waiting for it would only use more memory. */
+/* The followers can commit entries before the leader has written them to its own disk. This limits
+ * how many bytes the leader's disk may lag behind, and equals about two seconds of the heaviest
+ * load. A disk that is further behind has stalled, and waiting for it would only use more
+ * memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
 /* The most requests that may wait for evaluation on one node. Further ones fail with BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
@@ -51,26 +56,29 @@
 #define INDEX_WAITS_MAX         16384
 /* A batch also ends after this time, so that slow rules cannot delay heartbeats. */
 #define BATCH_TIME_NS           (5ull * 1000 * 1000)
-/* The time limit for evaluating reads in one event loop iteration, for the same reason. */
+/* The time limit for evaluating reads in one event loop iteration, so that they cannot delay
+ * heartbeats. */
 #define READS_TIME_NS           (5ull * 1000 * 1000)
-/* The most holds that are expired, or ended orders that are deleted, in one batch. */
+/* The maximum number of holds that one batch expires, or of ended orders that it deletes. */
 #define BATCH_EXPIRE_MAX        256
 /* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
-/* An election takes at most two timeouts. After this long without a leader, requests fail with an
- * error. */
+/* Requests fail with an error after this long without a leader. An election takes at most two
+ * election timeouts. */
 #define LEADERLESS_MS           1500
 /* The delay before a forwarded request is resent to the same leader. It doubles with each
  * attempt. */
 #define RESEND_MS               2000
-/* Forwarded requests share a frame, which is sent early once it reaches this size. */
+/* Several forwarded requests are sent in one frame. The frame is sent early once it reaches this
+ * size. */
 #define FORWARD_BYTES_SOFT      (1024 * 1024)
-/* The service's listeners are the node itself, metrics, script hooks, webhooks and an embedding
- * program. */
+/* The maximum number of listeners for the service's events. They are the node itself, metrics,
+ * script hooks, webhooks and an embedding program. */
 #define SERVICE_LISTENERS_MAX   5
 /* Ended orders are kept for this long, so that `order` and `explain` can still show them. */
 #define ENDED_KEEP_MS           (30ull * 24 * 60 * 60 * 1000)
-/* Results are remembered so that a request that is repeated within a day takes effect only once. */
+/* How many request results are stored, and for how long. They ensure that a request that is
+ * repeated within a day takes effect only once. */
 #define RESULTS_MAX             1000000
 #define RESULTS_KEEP_MS         (24ull * 60 * 60 * 1000)
 /* The most items in one list response. A longer list ends with a marker for the next page. */
@@ -80,24 +88,27 @@
 #define SNAPSHOT_CHUNK_BYTES    (256 * 1024)
 /* The number of policy versions that are kept for rollback. */
 #define POLICIES_KEPT           16
-/* Every node compiles a policy bundle on its event loop, so that must take only milliseconds. */
+/* The largest policy bundle. Every node compiles the bundle on its event loop, which must take only
+ * milliseconds. */
 #define POLICY_BUNDLE_BYTES_MAX (1024 * 1024)
 #define POLICY_FILES_MAX        256
 /* The most memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is for
  * requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
-/* Plugins share the policy VM and its table of commands. A name must fit into the nodes' status
- * reports. lua/engine/plugin.lua and lua/commands/plugins.lua repeat these limits. */
+/* The limits for plugins, which share the policy VM and its table of commands. A plugin's name must
+ * fit into the nodes' status reports. lua/engine/plugin.lua and lua/commands/plugins.lua repeat
+ * these limits. */
 #define PLUGINS_MAX             32
 #define PLUGIN_COMMANDS_MAX     32
 #define PLUGIN_NAME_BYTES_MAX   32
 #define PLUGIN_LOADED_BYTES_MAX (16u * 1024 * 1024)
-/* The size of a plugin's own keys and values, so that a loop cannot exhaust the nodes' memory. Each
- * entry also counts PLUGIN_ENTRY_BYTES. This allows a million entries of 200 bytes. */
+/* The maximum total size of a plugin's stored keys and values, so that a runaway plugin cannot
+ * exhaust the nodes' memory. Each entry counts as its size plus PLUGIN_ENTRY_BYTES. This allows a
+ * million entries of 200 bytes. */
 #define PLUGIN_DATA_BYTES_MAX   (256 * 1024 * 1024)
 #define PLUGIN_ENTRY_BYTES      64
-/* The leader records rejected requests for rehearsals. These limit each of its two files, and the
- * data waiting to be written. */
+/* The leader records rejected requests in two files, so that a policy rehearsal can replay them.
+ * These constants limit the size of each file and of the data that is waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)
 #define REFUSALS_PENDING_BYTES  (1024 * 1024)
 /* The most members of a cluster, which is far above the 3 to 7 voters that make sense. */
@@ -120,8 +131,9 @@
 /* The most values that functions such as table.unpack and string.byte may return at once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction, during which all other requests wait. It is half
- * the default election timeout, because members of older versions cannot report that they are busy.
- * Operators' commands, such as adding a chart of a million seats, may use SANDBOX_CPU_MS_MAX. */
+ * the default election timeout, because cluster members that run older versions cannot report that
+ * they are busy. Operators' commands, such as adding a chart of a million seats, may use
+ * SANDBOX_CPU_MS_MAX. */
 #define POLICY_CPU_MS_MAX              250
 /* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
  * Lua's own limit of about 200,000 would cost a quarter of a second. */
@@ -130,8 +142,8 @@
  * instructions. */
 #define POLICY_INSTRUCTIONS            10000000ull
 #define POLICY_MEMORY_BYTES            (256u * 1024 * 1024)
-/* The budget grows by this much per byte of the request, because a request may contain a whole
- * chart. */
+/* The policy's instruction budget grows by this much per byte of the request, because a request may
+ * contain a whole chart. */
 #define POLICY_INSTRUCTIONS_PER_BYTE   50
 /* Each effect counts as this many instructions, because its undo record and log data are outside
  * the sandbox's memory limit. A transaction with 100,000 effects already blocks the node for half a
@@ -139,8 +151,8 @@
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
 /* The most candidates that tx:best passes to the rules and the score function. */
 #define BEST_CANDIDATES_MAX            1000
-/* tx:attempt stops its function when this percentage of the run's budget is used, which leaves the
- * rest to the caller. */
+/* tx:attempt stops the function that it runs when this percentage of the instruction budget has
+ * been used. The rest of the budget is left for the caller. */
 #define POLICY_ATTEMPT_PERCENT         75
 /* A hook's effects can trigger further hooks. Nesting deeper than this is treated as an infinite
  * loop. */
@@ -160,9 +172,9 @@
  * power. */
 #define LINK_KEEP_MS                   1000
 #define LINK_SILENT_MS                 10000
-/* A frame must arrive completely within LINK_FRAME_MS (40 MB at 1.3 MB/s), and at a minimum rate
- * after the first LINK_PACE_MS. Otherwise a corrupted length could make the link wait forever, or
- * swallow the small frames that follow. */
+/* A frame must arrive completely within LINK_FRAME_MS (40 MB at 1.3 MB/s). After the first
+ * LINK_PACE_MS, it must also arrive at LINK_PACE_BYTES_PER_S or faster. Otherwise a corrupted
+ * length could make the link wait forever, or swallow the small frames that follow. */
 #define LINK_FRAME_MS                  30000
 #define LINK_PACE_MS                   2000
 #define LINK_PACE_BYTES_PER_S          (32 * 1024)
@@ -170,8 +182,8 @@
 #define LINK_RETRY_MIN_MS              20
 #define LINK_RETRY_MAX_MS              1000
 
-/* A node script runs in slices of about a third of a millisecond. The memory limit is for all
- * scripts of a node together. The limits of one script are configuration keys. */
+/* A node script runs in slices of about a third of a millisecond. The memory limit applies to all
+ * scripts of a node together. The limits for a single script are set in the configuration. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)
@@ -183,8 +195,8 @@
 #define SCRIPT_LOAD_INSTRUCTIONS  20000000ull
 /* The budget for one run of a hook or timer: about three seconds of computing. */
 #define SCRIPT_HOOK_INSTRUCTIONS  200000000ull
-/* The most changes that may wait for a hook. Newer ones are dropped, and the hook receives their
- * count. */
+/* The maximum number of changes that may be queued for a hook. Further changes are dropped, and the
+ * hook is notified of how many it missed. */
 #define HOOK_QUEUE_MAX            1000
 #define HOOK_QUEUE_BYTES_MAX      (8 * 1024 * 1024)
 /* The interval at which a node checks for new snapshots and saves the cursors of its hooks. */
@@ -193,7 +205,8 @@
 #define HOOK_STOP_MS              1500
 /* The timeout for a script's doctor check or tab completion. */
 #define SCRIPT_CHECK_MS           5000
-/* The limits of append(): the size of one text, and the number of old files kept. */
+/* The limits of the script function append(), which writes to a file: the size of one text, and the
+ * number of rotated files that are kept. */
 #define APPEND_BYTES_MAX          (1024 * 1024)
 #define APPEND_FILES_KEPT         4
 /* The most console sessions on one node. Each has its own Lua state. */
@@ -204,14 +217,16 @@
 /* A plugin has its own Lua state and its own limits, so that it cannot starve other Lua code. */
 #define PLUGIN_MEMORY_BYTES_MAX   (64u * 1024 * 1024)
 #define PLUGIN_TASKS_MAX          1024
-/* Routes may use only some of the tasks, so that jobs and timers can still start. */
+/* The maximum number of concurrent HTTP requests to a plugin's routes. It is below
+ * PLUGIN_TASKS_MAX, so that the plugin's jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
 #define PLUGIN_OUTGOING_CALLS_MAX 64
-/* A larger response of a route must be a stream. */
+/* The largest response that a plugin's HTTP route can return at once. A larger one must be
+ * streamed. */
 #define PLUGIN_RESPONSE_BYTES_MAX (8 * 1024 * 1024)
 /* The budget of one request, job, timer run or node command: about two seconds of computing. */
 #define PLUGIN_INSTRUCTIONS_MAX   200000000ull
-/* A plugin that keeps computing gets one part in this many of the event loop's time. */
+/* A plugin that computes continuously gets 1/PLUGIN_CPU_DIVISOR of the event loop's time. */
 #define PLUGIN_CPU_DIVISOR        4
 /* The CPU time that a plugin may use at once after it was idle. */
 #define PLUGIN_CPU_BURST_NS       (10ull * 1000 * 1000)
@@ -222,15 +237,16 @@
 /* The most connections per protocol: enough for 10,000 people watching a sale, plus other
  * clients. */
 #define CONNECTIONS_MAX           12000
-/* The file descriptors that clients cannot use, so that the log, snapshots and peers (including
- * HANDSHAKES_MAX handshakes) always have some. It is capped at a quarter of all descriptors.
- * Connections that have sent nothing yet may use half of this reserve. */
+/* The number of file descriptors that are reserved, so that the log, snapshots and peers (including
+ * HANDSHAKES_MAX handshakes) never run out because of clients. The reserve is capped at a quarter
+ * of all descriptors. Connections that have sent nothing yet may use half of it. */
 #define DESCRIPTORS_KEPT          128
 /* The most connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
-/* How long a new connection may stay silent. Connection pools connect early, but not by much. */
+/* How long a new connection may wait before sending its first byte. Connection pools connect ahead
+ * of time, but not by much. */
 #define SILENT_MS                 30000
-/* How long an unauthenticated connection may stay idle if the profile has users. */
+/* How long an unauthenticated connection may stay idle if the cluster's profile defines users. */
 #define UNAUTHENTICATED_MS        60000
 /* The time allowed for receiving one request, which is enough for 16 MiB at 300 KiB/s. */
 #define PARTIAL_MS                60000
@@ -243,14 +259,15 @@
  * it. */
 #define PIPELINE_REQUESTS_MAX     4096
 #define PIPELINE_BYTES_MAX        (4 * 1024 * 1024)
-/* The upper bound for a user's `resends` setting. Libraries reconnect within seconds, and a longer
- * window could merge identical requests of two different customers. */
+/* The upper bound for a user's `resends` setting, the time within which an identical request counts
+ * as a retry. Client libraries reconnect within seconds, and a longer window could merge identical
+ * requests of two different customers. */
 #define RESENDS_MS_MAX            60000
-/* The most requests between MULTI and EXEC. Some libraries wrap a whole import in one by
- * default. */
+/* The maximum number of requests between MULTI and EXEC. By default, some client libraries wrap a
+ * whole import in one such block. */
 #define MULTI_REQUESTS_MAX        16384
-/* The limits on a client's unread responses. At the first, its requests are paused. At the second,
- * it is disconnected. */
+/* The limits on a client's unread responses. At OUT_BYTES_SOFT, the node pauses the client's
+ * requests. At OUT_BYTES_MAX, it disconnects the client. */
 #define OUT_BYTES_SOFT            (1024 * 1024)
 #define OUT_BYTES_MAX             (64 * 1024 * 1024)
 /* The limit on the unread responses of all clients together. Beyond it, the client with the most is
@@ -258,20 +275,21 @@
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
 /* The most bytes of live changes that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
-/* The history of committed changes that is kept for clients that reconnect. It covers about ten
- * minutes at 100 bookings a second, and a few seconds at the peak of an on-sale. */
+/* The size of the history of committed changes that is kept for clients that reconnect. It covers
+ * about ten minutes at 100 bookings a second, and a few seconds at the peak of a ticket sale. */
 #define CHANGES_KEPT_BYTES        (32 * 1024 * 1024)
-/* If one log entry changes more seats of an event than this, watchers get the whole state instead,
- * which is faster. Blocking a whole chart then costs nothing if nobody is watching. */
+/* If one log entry changes more than this many seats of an event, watchers get the event's whole
+ * state instead of the changes, which is faster. Blocking a whole chart then costs nothing if the
+ * event has no watchers. */
 #define EVENT_CHANGES_MAX         10000
-/* A watcher that is further behind than this gets the event's whole state, which is smaller for
- * most venues. */
+/* A watcher that has missed more than this many bytes of changes gets the event's whole state
+ * instead, which is smaller for most venues. */
 #define EVENT_BACKLOG_BYTES_MAX   (256 * 1024)
 /* The cache of encoded event states. After a restart, many clients request the same few events. */
 #define STATES_KEPT               16
 #define STATES_KEPT_BYTES         (32 * 1024 * 1024)
-/* The most bytes of changes that a node command's feed buffers for a slow reader. Beyond it, the
- * feed restarts from the current state. */
+/* The maximum size of the changes that are buffered for a node command that reads its change feed
+ * too slowly. Beyond this size, the feed restarts from the current state. */
 #define FEED_BYTES_MAX            (4 * 1024 * 1024)
 /* A script pauses when its console has this much unread output. */
 #define STREAM_BYTES_SOFT         (256 * 1024)
@@ -286,8 +304,8 @@
 #define AUTH_WAITING_MAX          64
 /* A connection is closed after this many wrong passwords. */
 #define AUTH_FAILURES_MAX         5
-/* The most failed HTTP logins from one address within AUTH_GUESSES_MS. It is enough for typing
- * errors. */
+/* The maximum number of failed HTTP logins from one address within AUTH_GUESSES_MS. It is high
+ * enough to allow for typing errors. */
 #define AUTH_GUESSES_MAX          10
 #define AUTH_GUESSES_MS           60000
 /* For this long after a user logs in from an address, failed logins with other user names from that
@@ -297,8 +315,8 @@
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
-/* The most TLS connections that are in the handshake or have sent nothing since. Each uses about 20
- * KiB. A new one evicts the oldest. */
+/* The maximum number of TLS connections that are in the handshake or have sent nothing since
+ * completing it. Each uses about 20 KiB. A new one evicts the oldest. */
 #define TLS_WAITING_MAX        1024
 /* The timeout of a TLS handshake, which allows two round trips over a slow mobile connection. */
 #define TLS_HANDSHAKE_MS       10000
@@ -308,7 +326,7 @@
  * later. */
 #define TLS_SEALED_BYTES       (256 * 1024)
 /* The lifetime of the certificates that the cluster generates, and how long before expiry it renews
- * them. A node that was off for a month still has a valid one. */
+ * them. A node that was off for a month therefore still has a valid certificate. */
 #define CERTIFICATE_DAYS       90
 #define CERTIFICATE_RENEW_DAYS 30
 /* The operator renews certificates that come from files. The node logs a daily warning from this
@@ -325,29 +343,32 @@
 #define HTTP_EXTRA_BYTES_MAX 4096
 /* When this many requests of one connection await responses, the node stops reading from it. */
 #define HTTP_PIPELINE_MAX    256
-/* The most requests in one HTTP batch, which is as many as fit in one log entry. */
+/* The maximum number of requests in one HTTP batch, which equals the number that fit in one log
+ * entry. */
 #define HTTP_BATCH_MAX       BATCH_REQUESTS_MAX
-/* The memory for the requests of all connections that are in progress. Beyond it, large requests
- * are rejected. */
+/* The total memory for requests in progress, across all HTTP connections. Beyond this limit, large
+ * requests are rejected. */
 #define HTTP_HELD_BYTES_MAX  (256 * 1024 * 1024)
 /* The time allowed for sending a request head. A slower client is only tying up the connection. */
 #define HTTP_HEAD_MS         10000
-/* The idle timeout. It exceeds the minute for which proxies keep connections open for reuse. */
+/* The idle timeout of an HTTP connection. It is longer than the minute for which proxies keep
+ * connections open for reuse. */
 #define HTTP_IDLE_MS         75000
 /* The heartbeat interval of event streams. Proxies drop silent connections, and the specification
  * of server-sent events recommends 15 s. */
 #define HTTP_COMMENT_MS      15000
-/* Pages of a list are read ahead so that they show the same state. These limit the number of pages
- * (1 to 2 ms each), how long they are kept, and the memory for all lists. */
+/* The node reads the following pages of a paginated list in advance, so that all pages show the
+ * same state. These constants limit the number of pages (1 to 2 ms each), how long they are kept,
+ * and the memory for all lists. */
 #define HTTP_PAGES_MAX       10
 #define HTTP_PAGES_MS        60000
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
 /* If an event stream has this much unread data, it skips changes and gets the newest state
  * later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
-/* Event streams are written in rounds, with one system call per stream. These set the streams and
- * bytes per round, and the interval. A round delays a booking by 1 to 2 ms, and 2,000 streams are
- * served in 50 ms. */
+/* Event streams are written in rounds, with one system call per stream. These constants set the
+ * number of streams and bytes per round, and the interval between rounds. A round delays a booking
+ * by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
 #define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS      1
@@ -357,13 +378,13 @@
 #define METRICS_COMMANDS_MAX 128
 #define METRICS_NAME_BYTES   64
 #define METRICS_EVENTS_MAX   500
-/* How long the node waits for a client to close after the last response. Its final bytes may still
- * be in transit. */
+/* How long the node waits for an HTTP client to close the connection after the last response, whose
+ * final bytes may still be in transit. */
 #define HTTP_END_MS          5000
 
 /* ---- Guests of the page (src/net/page) ---- */
-/* The most addresses that are tracked, at about 1.3 KiB each. The least recently seen one is
- * evicted. */
+/* The maximum number of visitor addresses that are tracked, at about 1.3 KiB each. The least
+ * recently seen one is evicted. */
 #define VISITORS_MAX            16384
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
@@ -379,24 +400,27 @@
 #define JOB_DATA_BYTES_MAX         (32 * 1024)
 #define JOB_ERROR_BYTES_MAX        400
 #define JOB_QUEUES_MAX             64
-/* These stop a plugin that floods its queues before the nodes run out of memory. A job takes about
- * 130 bytes plus its data. */
+/* These limits stop a plugin that adds jobs endlessly from exhausting the nodes' memory. A job
+ * takes about 130 bytes plus its data. */
 #define JOBS_PER_OWNER_MAX         2000000
 #define JOBS_BYTES_PER_OWNER_MAX   (256 * 1024 * 1024)
 #define JOBS_PER_TRANSACTION_MAX   1000
-/* The default and the largest number of attempts. With the backoff, the default lasts a day. */
+/* The default and the maximum number of attempts for a job. With the retry backoff, the default
+ * number of attempts takes a day. */
 #define JOB_ATTEMPTS               150
 #define JOB_ATTEMPTS_MAX           1000000
 /* A queue is reported as late if a job has been due for this long. */
 #define JOB_LATE_MS                (5 * 60000)
-/* The most jobs that run at once, in total, per owner and per queue. The total leaves some of
- * OUTGOING_CALLS_MAX to other scripts. An owner without a running job can always start one. */
+/* The maximum numbers of jobs that run at once: in total, per owner and per queue. The total is
+ * below OUTGOING_CALLS_MAX, so that other scripts can still send requests. An owner without a
+ * running job can always start one. */
 #define JOBS_RUNNING_MAX           24
 #define JOBS_RUNNING_PER_OWNER_MAX 12
 #define JOBS_RUNNING_PER_QUEUE_MAX 8
 /* The time limit of one attempt, which is enough for three requests that time out. */
 #define JOB_TIMEOUT_MS             60000
-/* The most attempts whose outcome is not yet committed. A new leader repeats at most these. */
+/* The maximum number of job attempts whose outcome is not committed yet. After a leader change, at
+ * most this many are repeated. */
 #define JOBS_UNRECORDED_MAX        256
 
 /* ---- Outgoing requests (src/net/outgoing, src/net/webhooks) ---------------------------------- */
@@ -407,19 +431,20 @@
 /* The largest outgoing request body, which is enough for the report of a large venue. */
 #define OUTGOING_BODY_BYTES_MAX   (16 * 1024 * 1024)
 #define OUTGOING_HEAD_BYTES_MAX   (64 * 1024)
-/* The largest response body. All concurrent responses together then fit in the memory of one
- * script. */
+/* The largest response body of an outgoing request. It is small enough that all concurrent
+ * responses together fit in the memory of one script. */
 #define OUTGOING_ANSWER_BYTES_MAX (4 * 1024 * 1024)
 /* The default timeout of an outgoing request. Standard Webhooks recommends 15 to 30 s. */
 #define OUTGOING_TIMEOUT_MS       20000
 #define OUTGOING_TIMEOUT_MS_MAX   300000
 #define OUTGOING_CONNECT_MS       10000
-/* The most messages that a node sends at once. Each has a thread, and relays limit connections. */
+/* The maximum number of e-mails that a node sends at once. Each uses a thread, and mail relays
+ * limit the number of connections. */
 #define MAIL_OPEN_MAX             16
 #define MAIL_RECIPIENTS_MAX       50 /* Every relay must accept 100 (RFC 5321, 4.5.3.1.8). */
 #define MAIL_TIMEOUT_MS           60000
-/* The most concurrent deliveries to one webhook, each for a different event, and the size of the
- * window of messages that are loaded for them. */
+/* The maximum number of concurrent deliveries to one webhook, each for a different event. The other
+ * two constants limit how many pending messages are loaded into memory for delivery. */
 #define WEBHOOK_CALLS_MAX         8
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
@@ -430,12 +455,13 @@
 /* A webhook's cursor is written to the log at most this often. A new leader resends whatever was
  * delivered after the last write. */
 #define WEBHOOK_SAVE_MS           2000
-/* The intervals for writing the status of a failing webhook, so that other nodes can report it, and
- * the cursor of a webhook that has nothing to deliver. */
+/* The status of a failing webhook is written to the log every WEBHOOK_TELL_MS, so that other nodes
+ * can report it. The cursor of a webhook that has nothing to deliver is written every
+ * WEBHOOK_IDLE_SAVE_MS. */
 #define WEBHOOK_TELL_MS           30000
 #define WEBHOOK_IDLE_SAVE_MS      3600000
-/* The most events that are listed for a receiver that has missed messages. Beyond it, the receiver
- * must reload all events. */
+/* A webhook receiver that has missed messages gets a list of the affected events. If there are more
+ * than this many, it must reload all events instead. */
 #define MISSED_EVENTS_MAX         1000
 /* The disk space for undelivered webhook messages on each node: 1.5 million at 700 bytes each.
  * Beyond it, the oldest are dropped and their receiver is notified. */
@@ -465,7 +491,8 @@
 /* The most results that one RESULT_DROP effect removes, which keeps it within about a millisecond.
  * The leader repeats the effect to drop more. */
 #define RESULTS_DROP_MAX 4096
-/* Events are looked up by number in an array of pointers, which takes 128 MB at this limit. */
+/* The limit on event numbers. Events are looked up by number in an array of pointers, which takes
+ * 128 MB at this limit. */
 #define EVENT_NUMBER_MAX (1u << 24)
 
 #endif

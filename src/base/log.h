@@ -13,8 +13,8 @@
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_NONE };
 
 void log_set_level(enum log_level level); /* The default is LOG_INFO. */
-/* A sink receives the log lines instead of stderr, in tests and in the simulator. Setting the sink
- * to NULL restores stderr. */
+/* A sink is a callback that receives log lines in place of stderr, in tests and in the simulator.
+ * Setting the sink to NULL restores stderr. */
 typedef void (*log_sink_cb)(void *arg, enum log_level level, const char *module, const char *text);
 void log_set_sink(log_sink_cb cb, void *arg);
 
@@ -39,8 +39,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
 #define log_warn(...)  log_write(LOG_WARN, LOG_MODULE, __VA_ARGS__)
 #define log_error(...) log_write(LOG_ERROR, LOG_MODULE, __VA_ARGS__)
 
-/* Rate-limits a repeated log line: log_allowed() returns true once per `every_ms`. Keep one of
- * these per call site. */
+/* The state for rate-limiting a repeated log line. log_allowed() returns true at most once per
+ * `every_ms`. Keep one struct per call site. */
 struct log_limit {
     uint64_t next_ms;
     uint64_t dropped;

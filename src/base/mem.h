@@ -22,7 +22,8 @@ void *mem_must_realloc(void *p, size_t bytes);
 /* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 disables
  * the failure. */
 void mem_test_fail_at(uint64_t fail_at);
-uint64_t mem_test_count(void); /* Returns the allocations since mem_test_fail_at(). */
-int64_t mem_test_live(void);   /* Returns the number of blocks not yet freed. */
+/* Returns the number of allocations since the last mem_test_fail_at(). */
+uint64_t mem_test_count(void);
+int64_t mem_test_live(void); /* Returns the number of blocks not yet freed. */
 
 #endif

@@ -198,6 +198,8 @@ bool text_ieq(struct span a, struct span b)
     return true;
 }
 
+/* Returns the case-insensitive edit distance between two texts, or some value above `most` if the
+ * distance exceeds `most` or a text is too long. */
 unsigned text_distance(struct span a, struct span b, unsigned most)
 {
     size_t longer = a.len > b.len ? a.len : b.len, shorter = a.len > b.len ? b.len : a.len;

@@ -7,8 +7,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 
-/* Describes UTF-16 or UTF-32: the sizes of the byte order mark and of a code unit, and the byte
- * order. */
+/* The properties of a UTF-16 or UTF-32 encoding: the size of its byte order mark, the size of a
+ * code unit, and the byte order. */
 struct encoding {
     size_t mark_bytes, unit_bytes;
     bool big_endian;
@@ -103,7 +103,8 @@ static const uint16_t windows_1252[32] = {
     0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0,      0x017e, 0x0178,
 };
 
-#define WORD_BYTES 24 /* The context shown on each side of an invalid byte. */
+/* The number of bytes that an error message shows on each side of an invalid byte. */
+#define WORD_BYTES 24
 
 static bool ends_word(uint8_t c) { return c <= ' ' || strchr("\",;:[]{}", c) != NULL; }
 
@@ -159,8 +160,8 @@ static bool is_binary(const struct buf *b)
     return false;
 }
 
-/* Converts UTF-16 or UTF-32 `text` to UTF-8 in place. Bytes that are not such text are left
- * unchanged. */
+/* Converts `text` from UTF-16 or UTF-32 to UTF-8 in place. If it is not valid text in that
+ * encoding, it is left unchanged. Returns 0 or ERR_NOMEM. */
 static int convert_wide_text(struct buf *text, const struct encoding *en, struct error *e)
 {
     struct buf out = BUF_INIT;

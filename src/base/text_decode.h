@@ -1,5 +1,5 @@
-/* Converts text files to UTF-8, as editors, Windows and spreadsheets save them. Every text file
- * that Usher reads passes through here once. */
+/* Converts text files to UTF-8 from the encodings in which editors, Windows and spreadsheets save
+ * them. Every text file that Usher reads passes through here once. */
 #ifndef USHER_BASE_TEXT_DECODE_H
 #define USHER_BASE_TEXT_DECODE_H
 

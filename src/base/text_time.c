@@ -6,8 +6,10 @@
 
 #include "base/text.h"
 
-#define EPOCH_SECONDS_MIN 1000000000LL   /* As seconds since 1970, this is in September 2001. */
-#define EPOCH_SECONDS_MAX 100000000000LL /* As milliseconds since 1970, this is in March 1973. */
+/* The smallest timestamp that is interpreted as seconds since 1970 (September 2001). */
+#define EPOCH_SECONDS_MIN 1000000000LL
+/* Timestamps from this value on are interpreted as milliseconds since 1970 (March 1973). */
+#define EPOCH_SECONDS_MAX 100000000000LL
 
 /* The state of the date parser: the unread text, and whether an error has occurred. */
 struct date_text {

@@ -7,12 +7,12 @@
 
 #include "base/buf.h"
 
-/* A date and time as they were written. */
+/* A parsed date and time, before any time zone name is applied. */
 struct written_date {
-    int64_t seconds;     /* since 1970; a time without an offset is counted as if it were UTC */
-    int32_t fraction_ms; /* further digits are dropped */
+    int64_t seconds;     /* Seconds since 1970. A time without an offset is treated as UTC. */
+    int32_t fraction_ms; /* The fraction of a second, truncated to milliseconds. */
     bool has_time;
-    bool has_offset;  /* "Z" counts as an offset */
+    bool has_offset;  /* The text has a UTC offset or ends with "Z". */
     struct span zone; /* the zone name at the end, which is not checked; empty if there is none */
 };
 
@@ -21,8 +21,8 @@ struct written_date {
  * offset: "2026-05-01 10:00 Europe/Berlin" or "2026-05-01T10:00[Europe/Berlin]". Returns false for
  * any other text. */
 bool text_date_parse(struct span s, struct written_date *out);
-/* Parses the same forms, except zone names, as milliseconds since 1970. A time without an offset is
- * UTC. Returns false for any other text and for times before 1970. */
+/* Parses the forms of text_date_parse(), except zone names, as milliseconds since 1970. A time
+ * without an offset is UTC. Returns false for any other text and for times before 1970. */
 bool text_date_ms(struct span s, int64_t *ms);
 /* Parses "+03:00", "+0300" or "+03" as seconds east of UTC. Returns false for any other text. */
 bool text_utc_offset(struct span s, int32_t *offset_s);

@@ -155,6 +155,7 @@ bool ticket_code_valid(struct span text)
     return read_digits(text, digits);
 }
 
+/* Returns true if the text contains a ticket code in its printed form, with hyphens. */
 bool ticket_code_within(struct span text)
 {
     for (size_t i = 0; i + TICKET_CODE_BYTES <= text.len; i++) {

@@ -9,7 +9,8 @@
 
 #include "base/buf.h"
 
-/* The name of the cluster record that holds the key. It is written with feature level 3. */
+/* The name of the cluster record that holds the encryption key for ticket codes. The record exists
+ * from feature level 3 on. */
 #define TICKET_KEY_RECORD  "ticket-key"
 #define TICKET_KEY_BYTES   16
 #define TICKET_ORDER_BYTES 13 /* The length of the order IDs that Usher generates. */
@@ -26,9 +27,9 @@ struct ticket_id {
  * the form that Usher generates. */
 bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id *ids, size_t count,
                     char (*codes)[TICKET_CODE_BYTES]);
-/* Reads a code as a person may type it: in any case, with or without hyphens and spaces, and with
- * the letters O, I and L for the digits 0 and 1. Returns false if the text does not have the form
- * of a code, or if out of memory. */
+/* Decrypts a ticket code into *out. It accepts the code as a person may type it: in any case, with
+ * or without hyphens and spaces, and with the letters O, I and L for the digits 0 and 1. Returns
+ * false if the text does not have the form of a code, or if out of memory. */
 bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struct ticket_id *out);
 /* Returns whether ticket_decrypt() accepts the form of this text. */
 bool ticket_code_valid(struct span text);

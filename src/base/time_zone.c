@@ -46,9 +46,9 @@ struct cached_zone {
 static struct {
     pthread_mutex_t lock;
     struct cached_zone *zones;
-    struct cached_file index; /* tzdata.zi, with its words cut apart by NULs */
-    const char **names;       /* NULL-terminated; they point into `index` */
-    const char **targets;     /* For each name, the zone that it links to, or the name itself. */
+    struct cached_file index; /* The content of tzdata.zi, with a NUL after each word. */
+    const char **names;   /* The NULL-terminated list of zone names, which point into `index`. */
+    const char **targets; /* For each name, the zone that it links to, or the name itself. */
     char version[TIME_ZONE_VERSION_BYTES];
 } cache = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
@@ -124,9 +124,9 @@ static int read_if_changed(const char *name, const struct cached_file *loaded,
 
 /* ---- tzdata.zi ---- */
 
-/* Parses tzdata.zi in place. It stores the version in the cache, appends each zone or link name to
- * `names`, and appends the zone that it refers to to `targets`. The relevant lines are "# version
- * V", "Z NAME ..." and "L TARGET NAME". */
+/* Parses tzdata.zi in place, and stores its version in the cache. Each zone or link name is
+ * appended to `names`, and the corresponding entry of `targets` is the zone that the name refers
+ * to. The relevant lines are "# version V", "Z NAME ..." and "L TARGET NAME". */
 static void parse_index(char *text, const char **names, const char **targets)
 {
     char *lines = NULL;
@@ -217,7 +217,8 @@ static int unknown_zone(struct span name, struct error *e)
                      name.len > 0 ? name.data : "");
 }
 
-/* Loads the zone's file if it is new or has changed. On failure the zone keeps what it had. */
+/* Loads a zone's file unless the cached copy is up to date. On failure, the zone keeps its previous
+ * data. */
 static int load_zone(struct cached_zone *zone, struct error *e)
 {
     struct cached_file file;
@@ -264,7 +265,8 @@ static struct cached_zone *cached_zone(const char *name)
     return zone;
 }
 
-/* Finds or loads a zone. The caller holds the lock, and `*out` is valid until it releases it. */
+/* Finds a zone in the cache, or loads it. The caller must hold cache.lock, and `*out` is valid
+ * until the lock is released. */
 static int find_zone(struct span name, struct tzif *out, struct error *e)
 {
     struct cached_zone wanted = { .next = cache.zones };

@@ -16,12 +16,13 @@
 #include "base/error.h"
 #include "base/tzif.h"
 
-#define TIME_ZONE_NAME_BYTES    65 /* with the NUL; the longest IANA name has 32 characters */
-#define TIME_ZONE_VERSION_BYTES 9  /* with the NUL */
+/* The buffer size for a zone name, including the NUL. The longest IANA name has 32 characters. */
+#define TIME_ZONE_NAME_BYTES    65
+#define TIME_ZONE_VERSION_BYTES 9 /* The buffer size for a tzdata version, including the NUL. */
 
 /* Checks that a zone exists and can be loaded. For an unknown name, the hint suggests a zone. */
 int time_zone_check(struct span name, struct error *e);
-/* Finds the offset in force at a UTC time. */
+/* Sets *offset_s to the zone's UTC offset at the UTC time `utc_s`. */
 int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct error *e);
 /* Converts a local time to UTC. See tzif_utc() for repeated and skipped times. */
 int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipped,
@@ -34,9 +35,10 @@ struct parsed_time {
     struct span zone; /* The zone name at the end of the text; empty if there is none. */
 };
 
-/* Parses the forms of text_date_parse(), or a local time that is followed by a zone name:
- * "2026-05-01 20:00 Europe/Berlin" or "2026-05-01T20:00[Europe/Berlin]". Any other local time is in
- * `zone`, or in UTC if `zone` is empty. Also fails with ERR_BADARG if the text is not a time. */
+/* Parses a time in one of the forms of text_date_parse(), which include a trailing zone name:
+ * "2026-05-01 20:00 Europe/Berlin" or "2026-05-01T20:00[Europe/Berlin]". A time without an offset
+ * or zone name is interpreted in `zone`, or in UTC if `zone` is empty. Besides the errors for
+ * zones, it returns ERR_BADARG if the text is not a time. */
 int time_zone_parse(struct span text, struct span zone, struct parsed_time *out, struct error *e);
 
 /* Copies the version of tzdata, such as "2026a". It is "none" if tzdata is not installed, and

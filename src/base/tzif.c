@@ -10,7 +10,7 @@
 #define TYPE_BYTES   6
 #define DAY_S        86400
 #define MEAN_YEAR_S  31556952
-#define OFFSET_MIN_S (-89999) /* RFC 9636, section 3.2 */
+#define OFFSET_MIN_S (-89999) /* The lowest UTC offset that RFC 9636, section 3.2, allows. */
 #define OFFSET_MAX_S 93599
 #define TIME_MAX_S   ((int64_t)1 << 55) /* Times are clamped to this so that no sum overflows. */
 
@@ -29,7 +29,9 @@ static int64_t transition_time(const struct tzif *z, size_t i)
     return (int64_t)((uint64_t)big_endian_32(p) << 32 | big_endian_32(p + 4));
 }
 
-/* Returns the UTC offset of a local time type, in seconds. */
+/* Returns the UTC offset, in seconds, from record number `type` in the file's table of local time
+ * types. Each record describes one offset that the zone has used, such as its standard or daylight
+ * saving time. */
 static int32_t type_offset(const struct tzif *z, size_t type)
 {
     return (int32_t)big_endian_32(z->types + type * TYPE_BYTES);
@@ -275,7 +277,7 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
 }
 
 /* Converts a local time to UTC by trying every offset that the zone has ever used. Sets *skipped to
- * true if a clock change skips that local time. */
+ * true if that local time does not exist, because the clocks jump over it. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
     const int32_t of_rule[] = { z->standard_s, z->daylight_s };

@@ -10,14 +10,17 @@
 
 /* The day and time of a yearly clock change in a POSIX TZ string. */
 struct tzif_change {
-    char form; /* 'M': month, week and weekday; 'J': day 1 to 365, without February 29; 0: day 0 to
-                  365 */
+    /* How the day is specified: 'M' by month, week and weekday, 'J' as day 1 to 365 without
+     * February 29, or 0 as day 0 to 365. */
+    char form;
     int month, week, day;
-    int32_t time_s; /* Local time on that day. It may be negative or longer than a day. */
+    /* The local time of the change, in seconds after midnight. It may be negative or exceed a
+     * day. */
+    int32_t time_s;
 };
 
-/* A validated view of a file. It points into the file's bytes, which must outlive it. A
- * struct with only `standard_s` set describes a fixed offset. */
+/* A validated view of a TZif file. It points into the file's bytes, which must outlive it. A struct
+ * with only `standard_s` set describes a fixed offset. */
 struct tzif {
     const uint8_t *times, *type_indices, *types;
     size_t time_count, type_count, time_bytes;
@@ -32,8 +35,9 @@ struct tzif {
 bool tzif_read(struct span bytes, struct tzif *out);
 /* Returns the offset in force at a UTC time. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s);
-/* Converts a local time to UTC. A time that occurs twice means its first occurrence. A time that
- * the clocks skip sets `*skipped` and uses the offset from before the gap, so 02:30 means 03:30. */
+/* Converts a local time to UTC. A local time that occurs twice is taken as its first occurrence. If
+ * the clocks skip the local time, this sets `*skipped` and uses the offset from before the gap, so
+ * 02:30 means 03:30. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped);
 
 #endif
