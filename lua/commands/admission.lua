@@ -30,7 +30,7 @@ local function event_of(req)
     return event
 end
 
--- Returns the places that the request names, or else all of the order's places at the event.
+-- Returns the places (seats or standing places) that the request names, or else all of the order's places at the event.
 local function places_of(req, event)
     if #req.seats > 0 then
         local _, found = helpers.without(req.order, req.seats)
@@ -47,8 +47,8 @@ local function places_of(req, event)
     return out
 end
 
---- Returns how many people have been admitted to each place, by scans and by `admit` together. The result maps
---- admissions.key to { count = n, at = ms, door = name }, with the time and the door of the latest one.
+--- Returns how many people have been admitted to each seat or area, by scans and by `admit` together. The result maps
+--- admissions.key(place) to { count = n, at = ms, door = name }, with the time and the door of the latest check-in.
 local function admitted_by_place(tx, order)
     local out, entries = {}, scans().entries(tx, order, admissions().read(tx, order))
     for i, place in ipairs(next(entries) and scans().places(order) or {}) do
@@ -81,7 +81,8 @@ local function admission_status(tx, order, event)
     return out
 end
 
--- Rejects a ticket that was already used. The error says when and where, and which tickets are still unused.
+-- Rejects the request because the ticket for `place` was already used. `one` is that earlier check-in. The error gives
+-- its time and door, and lists the tickets that are still unused.
 local function deny_used_ticket(order, event, admitted, place, one)
     local left = {}
     for _, other in ipairs(order.seats) do
@@ -116,7 +117,8 @@ local function check_in(tx, req, event, places)
     admissions().write(tx, req.order, check_ins)
 end
 
--- Reverts the check-ins of these places. In an area, those of `admit` are reverted first, and then the latest scans.
+-- Reverts the check-ins of these places. In a standing area, it first reverts the check-ins that `admit` made, and then
+-- the latest scans.
 local function undo_check_in(tx, order, places)
     local check_ins, left, scanned, changes = admissions().read(tx, order), {}, {}, {}
     local entries, tickets = scans().entries(tx, order, check_ins), scans().places(order)
@@ -183,8 +185,8 @@ local function admit(tx, req)
     return report(tx, req, req.order, event, places)
 end
 
--- Records the scan of one ticket, or rejects it if the ticket is already used. A ticket for a standing area also counts
--- as used once as many people have been admitted there as the order has tickets.
+-- Records the scan of one ticket, or rejects the request if the ticket is already used. A standing ticket also counts
+-- as used when the number of people admitted to its area has reached the order's number of tickets for that area.
 local function scan_ticket(tx, req, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     local admitted, key = admitted_by_place(tx, order), admissions().key(place)
@@ -204,7 +206,7 @@ local function undo_scan(tx, order, position, place)
     end
 end
 
--- Returns the place of one ticket, with a count of 1.
+-- Returns the seat or area, the event and the ticket type of the order's ticket at `position`, with a count of 1.
 local function ticket_place(order, position)
     local place = scans().places(order)[position]
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = 1 }
@@ -246,7 +248,8 @@ local function repeat_scan(tx, req)
     return with_ticket(admission_status(tx, order, place.event), place)
 end
 
---- Lists the orders that have check-ins, in the order of sale. With --order, returns that order even if it has none.
+--- Implements `admissions`, which lists the orders that have check-ins, oldest first. With --order, it returns that
+--- order even if the order has no check-ins.
 local function list_admitted(tx, req)
     if req.order then
         return json.list { admission_status(tx, req.order, req.event) }
@@ -305,8 +308,8 @@ end
 
 local COMP_SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 
---- Returns how much money an order has paid for one event, without comps. If it has tickets for several events, its
---- payments are divided by price.
+--- Returns how much money was paid for an order's tickets to one event, excluding payments by the method "comp". If the
+--- order also has tickets for other events, the payments are divided in proportion to the ticket prices.
 local function paid_for(tx, order, event, is_only_event)
     if order.price == 0 then return 0 end
     local paid = order.price - order.balance

@@ -1,4 +1,4 @@
---- The commands `block` and `unblock`, which withhold seats from sale and put them back.
+--- The commands `block` and `unblock`, which withhold seats from sale and put them back on sale.
 local function answer(req, status)
     local seats = json.list {}
     for i, place in ipairs(req.seats) do seats[i] = { event = place.event.id, seat = place.label } end

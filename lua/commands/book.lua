@@ -42,8 +42,8 @@ local function is_allowed(tx, req, hold, seats)
         metadata = req.metadata, price = true }
 end
 
--- Formats seats as command arguments, with the requested ticket types. `plain` means that all of them are at the
--- command's own event, so none needs an event prefix.
+-- Formats seats as command arguments, with the requested ticket types. `plain` is true if all seats are at the
+-- request's event, so that no seat needs an event prefix.
 local function seat_arguments(req, seats, plain)
     local words = json.list {}
     for k, seat in ipairs(seats) do
@@ -73,7 +73,7 @@ local function alternative_to(tx, req, hold)
     return seats and (not judged or is_allowed(tx, req, hold, seats)) and seat_arguments(req, seats, plain) or nil
 end
 
--- Adds available alternatives to the rejection of a taken seat or a full area.
+-- Adds available alternatives to `denial`, the error that reports a taken seat or a full area.
 local function add_alternatives(tx, req, hold, denial)
     local words, field, how = denial.alternative or alternative_to(tx, req, hold), "free_nearby", "free nearby: "
     if not words then
@@ -128,7 +128,8 @@ local function hold(tx, req)
     return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order)
 end
 
---- Adds the request's payment details to the options of tx:take or tx:confirm, and returns those.
+--- Adds the request's payment details to `options`, the argument table for tx:take or tx:confirm, and returns that
+--- table.
 local function with_payment(req, options)
     options.method, options.reference, options.unpaid = req.method, req.reference, req.unpaid or nil
     return options
@@ -241,7 +242,7 @@ local function check_late(tx, order)
             or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
---- Books a held order. A hold that has expired is taken again, if a late confirmation is allowed.
+--- Books a held order. If the hold has expired and late confirmation is allowed, it reserves the same seats again.
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
     if req.answers and order.status == "held" and not has_expired(tx, order) then
@@ -264,7 +265,7 @@ local function confirm_order(tx, order, req)
 end
 
 --- Rejects the request if `wanted`, the amount that the shop has charged (--price), differs from the order's `price`.
---- `booked` is true if the order was booked before this request, and selects the hint.
+--- `booked` is true if the order was already booked before this request. It affects only the error's hint.
 local function check_price(wanted, price, booked)
     if wanted and wanted ~= price then
         deny { code = "CONFLICT", message = ("the order costs %d, not %d"):format(price, wanted),
@@ -326,8 +327,8 @@ local LIMIT = "The request exceeds a limit of the policy."
 local DENIED = "A rule rejects the request, or the event is closed."
 local TAKEN = "A seat is not free, or an area is full. The error suggests alternatives if there are any."
 
---- Wraps a command's function so that it first rejects metadata that is not a JSON object, and obeys --override. Older
---- nodes have no such option.
+--- Wraps a command's function so that it rejects metadata that is not a JSON object, and supports --override. Older
+--- nodes lack helpers.overridable and do not support --override.
 local function with_common_options(run)
     run = helpers.overridable and helpers.overridable(run) or run
     return function(tx, req)

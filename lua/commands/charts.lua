@@ -38,7 +38,8 @@ end
 --- Returns the key under which a chart's arrangement is stored. src/net/http/shop/http_shop_layout.c reads it too.
 local function arrangement_key(id) return "\1chart-levels:" .. id end
 
---- Returns a chart's section names, whether it has coordinates, and its stored levels, if any.
+--- Returns a chart's section names, whether its seats have coordinates, and its stored `levels`, if any. Each level
+--- lists the sections that the seat map draws side by side.
 local function describe_arrangement(tx, id)
     local sections, seen, rows = json.list {}, {}, tx:chart_plan(id).rows
     for _, row in ipairs(rows) do

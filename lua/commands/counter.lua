@@ -51,8 +51,9 @@ local function metadata_of(order)
     return type(metadata) == "table" and metadata or {}
 end
 
---- Implements `set-contact`, which corrects an order's contact details. The shop and many clients also keep the details
---- in the order's metadata, so it corrects those too. Otherwise the old details would remain in responses and searches.
+--- Implements `set-contact`, which corrects an order's contact details. The shop and many clients keep a copy of the
+--- details in the order's metadata, so that copy is corrected too. Otherwise the old details would remain in responses
+--- and searches.
 local function set_contact(tx, req)
     local order = req.order
     if not (req.name or req.email or req.phone or req.language) then

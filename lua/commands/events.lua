@@ -5,7 +5,8 @@ local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
-local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000 -- 2001 to 5138 as seconds, but before 1974 as milliseconds
+-- As seconds since 1970, this range covers the years 2001 to 5138. As milliseconds, it ends before 1974.
+local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000
 local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
 local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
@@ -13,7 +14,7 @@ local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00
 --- it.
 local function zones() return require "engine.time_zone" end
 
---- Returns the production of which the event is a date, or nil. Older nodes have no productions.
+--- Returns the production that the event belongs to, or nil. Older nodes have no productions.
 local function production_of(tx, event) return helpers.productions and helpers.productions.of_event(tx, event) end
 
 --- Rejects an option that older nodes would not enforce, unless all nodes have been upgraded.
@@ -123,7 +124,8 @@ local function is_plan(text)
         or text:find("^data:")
 end
 
---- Returns the ID of a new event's chart. If the request has a plan, it is stored, and its notes are returned too.
+--- Returns the ID of a new event's chart. If the request has a seating plan instead of a chart ID, it stores the plan
+--- as a new chart, and also returns the parser's warnings.
 local function chart_for(tx, req)
     if not is_plan(req.chart) then
         if req.hall or req.sheet or req.columns then
@@ -217,7 +219,7 @@ local function audited_settings(event)
         chart = event.chart, rules = event.ruleset }
 end
 
---- Records in the audit trail that an event has changed, with those settings that differ from `before`.
+--- Adds an entry about a changed event to the audit trail. The entry lists the settings that differ from `before`.
 local function record_change(tx, event, before)
     local after, details = audited_settings(event), {}
     for _, name in ipairs { "title", "start", "chart", "rules" } do
@@ -281,8 +283,8 @@ local function close_event(tx, req)
     return event
 end
 
---- Cancels all held and booked seats at an event, and returns the number of orders. An order that spans several events
---- keeps its other seats.
+--- Cancels all held and booked seats at an event, and returns the number of affected orders. An order that spans
+--- several events keeps its seats at the other events.
 local function cancel_orders(tx, event)
     local ended = 0
     while true do

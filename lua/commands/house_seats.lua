@@ -1,4 +1,5 @@
---- The commands for house seats: keep-house-seats, release-house-seats and house-seats.
+--- The commands keep-house-seats, release-house-seats and house-seats. House seats are withheld from sale until a set
+--- time before each performance.
 
 -- Returns the module engine.house_seats. It is loaded on use, because a copy of this file must load on older nodes.
 local function house_seats() return require "engine.house_seats" end

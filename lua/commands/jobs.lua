@@ -127,7 +127,8 @@ function actions.retry(tx, req)
     return change(tx, req, { "failing", "dead" })
 end
 
---- Implements `jobs drop`, which deletes jobs. It needs a target or a state, so that it cannot delete all by accident.
+--- Implements `jobs drop`, which deletes jobs. It requires a target or a state, so that a user cannot delete all jobs
+--- by accident.
 function actions.drop(tx, req)
     need_admin(tx, "`jobs drop`")
     if (req.target or "") == "" and not req.state then
@@ -173,8 +174,8 @@ local function check_outcome(outcome)
     end
 end
 
---- Replaces a job with a later one that has the same data. If the limits forbid that, the attempt fails instead, so
---- that the other outcomes are still recorded.
+--- Replaces a job with one that has the same data and runs after `delay` milliseconds. If a limit prevents that, it
+--- records a failed attempt instead of raising an error, so that the request's other outcomes are still recorded.
 local function repeat_job(tx, job, delay)
     local ok, problem = tx:attempt(function()
         tx:job_change(job.queue, "drop", job.id)

@@ -28,8 +28,8 @@ local function need_name(req)
     if not req.name then deny { code = "BADARG", message = "the key needs a name", hint = "key create shop" } end
 end
 
---- Returns the public form of a key's record. A key with a staff role is stored with public access, so that it grants
---- nothing by its level, and is shown with the level that `whoami` reports.
+--- Prepares an API key's record for a response, in place, and returns it. A key with a staff role is stored with the
+--- access level "public", so that only the role grants permissions. The response shows the level that `whoami` reports.
 local function shown(record)
     if record.staff_role then record.access = record.staff_role == "door" and "client" or "operator" end
     return record

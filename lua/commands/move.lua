@@ -62,7 +62,8 @@ local function new_places(order, seats)
     return gains
 end
 
--- Returns the nearest block of free seats that the rules would allow instead of the new seats (`gains`), or nil.
+-- Returns the nearest block of free seats that the rules would allow in place of `gains`, or nil. `seats` lists all
+-- seats that the order should have, and `gains` lists those that the order does not have yet.
 local function nearest(tx, order, seats, gains)
     local at = {} -- Maps a label to its position in `gains`.
     for i, place in ipairs(gains) do
@@ -95,7 +96,8 @@ local function add_alternatives(tx, order, seats, denial)
     return denial
 end
 
--- Returns the order's places plus `seats`. Places in the same area with the same ticket type are added up.
+-- Returns a list of the order's places and `seats`. Standing places with the same area and ticket type are merged into
+-- one entry.
 local function with_added(order, seats)
     local all, at = {}, {}
     for _, list in ipairs { order.seats, seats } do

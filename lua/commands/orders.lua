@@ -67,8 +67,9 @@ local function version_at(tx, time)
     return 0
 end
 
---- Reports which policy version granted an order its seats, which version was active at its last change, and which
---- rules apply now. The two versions can differ because, for example, a confirmation keeps the seats.
+--- Implements `explain`. It reports the policy version that approved the order's seats, the version that was active at
+--- the order's last change, and the rules that apply now. The two versions can differ because some changes, such as a
+--- confirmation, keep the seats.
 local function explain(tx, req)
     local order = req.order
     local version = order.policy

@@ -12,7 +12,7 @@ local PAGE_ROWS = 200
 
 local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
 
---- Returns the response for an attempt, with `already` if the request changed nothing.
+--- Returns a payment attempt as a response. `already` is true if the request changed nothing.
 local function response_of(attempt, already)
     attempt.already = already
     return attempt
@@ -40,7 +40,7 @@ local function check_provider(provider)
     end
 end
 
---- Rejects a reference that is too long or that another attempt of the provider has.
+--- Rejects a provider reference that is empty, is too long, or belongs to another attempt at the same provider.
 local function check_reference(tx, attempt, reference)
     if #reference == 0 or #reference > REFERENCE_BYTES_MAX then
         reject("BADARG", nil, "a reference must have 1 to %d bytes", REFERENCE_BYTES_MAX)
@@ -197,7 +197,8 @@ local function list_payments(tx, req)
         :format(req.open and " --open " .. req.open or req.unmatched and " --unmatched" or "", page[#page].payment))
 end
 
---- Returns what the buyer may know about the order's newest attempt, or about the newest open one if there is any.
+--- Implements `latest-payment`. It returns the ID, provider and status of the order's newest open payment attempt, or
+--- of the newest attempt if none is open.
 local function latest_payment(tx, req)
     local latest = {}
     for _, attempt in ipairs(attempts.list(tx, { order = req.order.id })) do

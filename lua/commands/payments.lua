@@ -8,13 +8,14 @@ local function reject_guest(tx)
     if tx.user.guest then deny { code = "NOPERM", message = "guests cannot record payments or refunds" } end
 end
 
---- Implements `pay`, which records a payment for an order. More than the balance needs --overpay.
+--- Implements `pay`, which records a payment for an order. An amount above the balance is rejected without --overpay.
 local function pay(tx, req)
     reject_guest(tx)
     local order, balance = req.order, req.order.balance
     local _, entry = tx:pay(order, { amount = req.amount, method = req.method, reference = req.reference })
     if entry.already then return helpers.with(tx, order, { already = true }) end
-    -- A repeated reference must succeed although nothing is due, so the amount is checked afterward.
+    -- A retry with the same reference must succeed even though nothing is due any more, so the amount is checked only
+    -- after tx:pay has detected retries.
     if entry.amount > balance and not req.overpay then
         deny { code = "CONFLICT", message = ("the balance is %d, not %d"):format(balance, entry.amount),
             hint = "if this amount was really received, add --overpay; the excess is then owed as a refund" }
@@ -28,7 +29,8 @@ local function account_of(entry)
         already = entry.already }
 end
 
---- Implements `refund`, which records a refund. Returns the order, or only its account if the order has been deleted.
+--- Implements `refund`, which records a refund. Returns the order or, if the order has been deleted, only the amounts
+--- that were paid and that must still be refunded.
 local function refund(tx, req)
     reject_guest(tx)
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,

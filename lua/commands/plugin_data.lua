@@ -1,7 +1,8 @@
---- The commands behind ctx:get, ctx:set and ctx:keys, which reach a plugin's own keys outside its transactions.
+--- The commands that implement ctx:get, ctx:set and ctx:keys. They let a plugin access its own keys from code that runs
+--- outside a transaction.
 local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
 
---- Returns the prefix of a plugin's keys. A plugin's own user may name only that plugin.
+--- Returns the prefix of a plugin's keys. Rejects the request unless the user is an admin or that plugin itself.
 local function prefix_of(tx, plugin)
     if tx.user.access ~= "admin" and tx.user.name ~= "plugin:" .. plugin then
         deny { code = "NOPERM", message = "a plugin can reach only its own keys" }

@@ -1,5 +1,5 @@
---- The transactions behind `plugin VERB` (lua/commands/node/plugin.lua). Only installing runs a plugin's code, so a
---- plugin that no longer loads can still be disabled, rolled back or removed.
+--- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Of these, only the installation runs a
+--- plugin's code, so a plugin that no longer loads can still be disabled, rolled back or removed.
 local audit = require "engine.audit"
 local plugin = require "engine.plugin"
 local settings = require "engine.plugin_settings"
@@ -73,7 +73,7 @@ local function access_text(entry)
     return (entry.access or "client") .. (entry.staff_role and ", staff role: " .. entry.staff_role or "")
 end
 
---- Returns what a plugin asks for, as one short sentence for each item.
+--- Returns the permissions that a plugin requests in its manifest, as one short phrase for each.
 local function permissions_of(manifest)
     local out = json.list {}
     local function add(text, ...) out[#out + 1] = text:format(...) end
@@ -159,8 +159,8 @@ local function apply_settings(req, manifest, values)
     return kept, check(settings.resolve(manifest.settings, kept))
 end
 
---- Makes a plugin's revision the active one, and stores and returns the plugin's new record. `old` is its previous
---- record, or nil. The current setting values are saved with the replaced revision, for a later rollback.
+--- Activates a revision of a plugin, and stores and returns the plugin's new record. `old` is the previous record, or
+--- nil. The current setting values are saved with the replaced revision, for a later rollback.
 local function activate(tx, req, old, revision, values)
     local manifest = revision.manifest
     check_command_names(tx, manifest)
@@ -305,7 +305,8 @@ function changes.rollback(tx, req, record)
             or ("the plugin %s has no earlier revision"):format(name),
             ("`plugin show %s` lists its revisions, and `plugin disable %s` turns it off"):format(name, name))
     end
-    -- A setting keeps its current value if that revision accepts it, and otherwise gets back the value that it had.
+    -- A setting keeps its current value if the restored revision accepts that value. Otherwise it returns to the value
+    -- that was saved with the restored revision.
     local values, current = revision.values or {}, {}
     for _, field in ipairs(record.manifest.settings) do current[field.name] = true end
     for _, field in ipairs(revision.manifest.settings) do
@@ -320,7 +321,8 @@ function changes.rollback(tx, req, record)
         { before = record.revision, adds = added_permissions(revision.manifest, record) })
 end
 
---- Deletes a plugin's data while the budget lasts, and returns the number of deleted keys.
+--- Deletes a plugin's data until none is left or the limit for one transaction is reached. Returns the number of
+--- deleted keys.
 local function purge(tx, name)
     local count = 0
     repeat

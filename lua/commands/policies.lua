@@ -1,5 +1,5 @@
---- The transactions behind `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A bundle
---- cannot replace these commands, so a bad policy can always be rolled back.
+--- The transactions that implement `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A
+--- bundle cannot replace these commands, so a bad policy can always be rolled back.
 local audit = require "engine.audit"
 
 local VERSIONS_STORED = 16
@@ -76,8 +76,9 @@ end
 
 local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
 
---- Returns the version that `version` restored, or nil if `version` was a normal deployment. Older releases did not
---- record this, so for their versions it is the newest earlier one with the same content.
+--- If the policy version `version` was created by a rollback, returns the version that it restored. Otherwise returns
+--- nil. Older releases did not record rollbacks, so for their versions it returns the newest earlier version with the
+--- same files.
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
@@ -88,8 +89,9 @@ local function source_of(tx, version)
     end
 end
 
---- Returns the version that a rollback without a number restores, or nil if there is none. That is the version before
---- the active content was first deployed, so each further rollback goes one step back. 0 is the default policy.
+--- Returns the version that a rollback without a version number restores, or nil if there is none. That is the version
+--- that preceded the first deployment of the active files, so each further rollback goes one step back. Version 0 is
+--- the default policy.
 local function previous(tx, version)
     local source = version
     while source do version, source = source, source_of(tx, source) end
@@ -170,7 +172,7 @@ end
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 
--- Modules that releases before 0.3.0 lack, and whose functions have nothing to do on such a node. A copy falls back to
+-- Modules that releases before 0.3.0 lack and do not need. On such a node, a copied command replaces the module with
 -- functions that do nothing.
 local OPTIONAL_MODULES = { audit = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'

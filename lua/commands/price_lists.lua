@@ -41,8 +41,8 @@ local function named_categories(list)
     return out
 end
 
---- Returns a warning for each of the charts that has categories without a price, and one for the list's categories that
---- none of the charts has.
+--- Returns warnings about a price list: one for each chart in `chart_ids` that has categories without a price, and one
+--- that names the list's categories that are in none of those charts.
 local function warnings_for(tx, list, chart_ids)
     local out, exists, unknown, seen = json.list {}, {}, {}, {}
     for _, id in ipairs(chart_ids) do
@@ -83,8 +83,8 @@ local function show_list(tx, req)
         productions = productions, warnings = warnings_for(tx, list, charts) }
 end
 
---- Stores the promotion codes of a price list, whose definitions are in `specs`. It deletes the codes in `previous`
---- that the list no longer has.
+--- Stores the promotion codes of a price list. `specs` has their definitions by name, and `previous` has the codes that
+--- the list had before. Previous codes that are not in `specs` are deleted.
 local function replace_codes(tx, id, list, specs, previous)
     for name in pairs(previous) do
         if not specs[name] then code_data().remove(tx, name) end

@@ -69,8 +69,8 @@ local function each_date(events, filter)
 end
 
 --- Returns the months that have events in the programme, as text such as "2027-03". `iterate(filter)` returns an
---- iterator over the events. If `can_seek` is true, the filter's `from` is supported, so the rest of a month can be
---- skipped.
+--- iterator over the events. `can_seek` is true if `iterate` supports `filter.from`, which is used to skip the rest of
+--- a month.
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()

@@ -8,8 +8,8 @@ local function selected_places(order, seats)
     return #rest > 0 and found or nil
 end
 
--- Releases some places of a hold. The seats are split into a separate order, which is then released. This leaves a
--- record of who held each seat and for how long, which rules.rehold needs.
+-- Releases some seats or standing places of a hold. Numbered seats are split off into a separate order, which is then
+-- released. The released order records who held each seat and for how long, which rules.rehold needs.
 local function release_some(tx, order, places)
     local seats, area_places = {}, {}
     for _, place in ipairs(places) do
@@ -21,7 +21,8 @@ local function release_some(tx, order, places)
     return order
 end
 
---- Ends an order as `how` ("released" or "cancelled"), or only the listed `seats` if there are any.
+--- Gives an order the status `how` ("released" or "cancelled") and frees its seats. If `seats` lists only some of the
+--- order's seats, only those are freed.
 local function finish(tx, order, how, seats)
     if order.status == how and #seats == 0 then return helpers.with(tx, order, { already = true }) end
     helpers.need_live(order)
@@ -36,7 +37,8 @@ end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 
---- Frees one seat. A client may not see other customers' orders, so it must name the customer.
+--- Implements `cancel-seat`, which frees one seat and returns its order. A client may not see other customers' orders,
+--- so it must name the seat's customer.
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
     if not seat then

@@ -27,7 +27,8 @@ end
 local STEP_PERCENT = 30 -- A step ends once it has used this much of the transaction's budget.
 local STEP_ORDERS = 200 -- This bounds how long one step delays other requests.
 
---- Cancels an order's places at one event. All that was paid for them, including fees, is owed as a refund.
+--- Cancels an order's tickets for one event. Everything that was paid for them, including fees, is recorded as a refund
+--- that the customer is owed.
 local function cancel_order(tx, order, event)
     for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
         if attempt.status == "open" then attempts.close(tx, attempt, "expired") end

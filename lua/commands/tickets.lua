@@ -27,12 +27,12 @@ local function list_tickets(tx, req)
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end
 
---- Returns the event, seat and order status that a ticket code belongs to.
+--- Implements `ticket`, which returns the event and seat of a ticket code, and the status of its order.
 local function find_ticket(tx, req)
     local order, position = scans().find(tx, req.code)
     if not position then return { order = order.id, status = order.status } end
     local place = scans().places(order)[position]
-    -- The holder of one ticket must not learn the order's ID, which shows the whole order.
+    -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
     return { order = not tx.user.guest and order.id or nil, status = order.status,
         event = place.event and place.event.id, seat = place.label, type = place.type }
 end

@@ -22,8 +22,8 @@ end
 
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
 
---- Validates the party size and category of a waiting list request, and expands its tickets into req.count and
---- req.types.
+--- Validates the party size and category of a waiting list request. If the request has N=TYPE arguments, it adds those
+--- seats to req.count and lists the ticket types in req.types.
 local function check(req)
     local untyped = req.count
     if #(req.tickets or {}) > 0 then req.count, req.types = helpers.party(req.count, req.tickets) end
@@ -51,8 +51,8 @@ local function wait_again(tx, req)
     return order and helpers.with(tx, order, out) or out
 end
 
--- Rejects a customer to whom the rules would never offer seats. The rules are evaluated as they will be at the time of
--- an offer: with the request's codes, and without the current user's roles.
+-- Rejects the request if the rules would never allow seats to be offered to this customer. The rules are evaluated as
+-- they will be at the time of an offer: with the request's codes, and without the current user's roles.
 local function judge(tx, req)
     tx:with_codes(req.code or {}, tx.now)
     local granted, denial = tx:judge { verb = "wait", event = req.event, customer = req.customer,
@@ -72,8 +72,9 @@ local function contact_of(tx, req)
     return require("engine.counter").contact_of(req)
 end
 
---- Adds the customer to the waiting list if the rules allow it. Returns a hold immediately if there are free seats that
---- nobody further ahead can use, or if the customer already has an unconfirmed offer from this list.
+--- Implements `wait`, which adds the customer to the waiting list if the rules allow it. It returns a hold instead if
+--- there are free seats that no customer ahead in line can use, or if the customer already has an unconfirmed offer
+--- from this list.
 local function wait(tx, req)
     check(req)
     if req.event.status ~= "open" then

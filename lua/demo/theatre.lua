@@ -18,7 +18,7 @@ local PRICES = {
     codes = { { code = CODE, percent = 20, uses = 100 } },
 }
 
---- `first_day` and `last_day` are counted from today.
+--- The demo's productions. `first_day`, `last_day` and `on_sale_day` are numbers of days from today.
 local PRODUCTIONS = {
     { id = "tempest", title = "The Tempest", duration = 150, picture = arg[2], first_day = 1, last_day = 6,
         text = "A storm, a shipwreck and an island full of spirits. The code " .. CODE .. " takes 20% off." },
@@ -37,7 +37,7 @@ local function must(response, message, code, hint)
     return response
 end
 
---- Returns the local date, such as "2027-03-05", a number of days from today.
+--- Returns the local date `offset` days from today, such as "2027-03-05".
 local function day(offset) return date(time(date(now(), zone).date) + offset * DAY_MS).date end
 
 --- Returns the rows of the chart: eleven in the stalls, of which C to F are premium, and four in the balcony.
@@ -55,7 +55,7 @@ local function rows()
     return list
 end
 
---- Installs the test provider and the mail plugin, unless they are installed or the user is not an admin.
+--- Installs the plugins test-pay and mail, unless they are already installed or the user is not an admin.
 local function install_plugins()
     local installed, list = {}, usher.call("usher:plugins", {})
     if not list then return end
@@ -78,8 +78,8 @@ local function add_production(show)
     must(usher.set_production { show.id, status = "published" })
 end
 
---- Returns the ID of tonight's performance, which it adds if necessary. It starts at 19:30, or later if less than an
---- hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
+--- Returns the event ID of tonight's performance, and adds that performance if necessary. A new performance starts at
+--- 19:30, or later if less than an hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
 local function tonight(production)
     local hour = 19
     while hour <= 23 and time(("%s %d:30"):format(day(0), hour), zone) < now() + HOUR_MS do hour = hour + 1 end
@@ -116,7 +116,8 @@ local function parties()
     return list
 end
 
---- Sells half of an event's seats, unless that has been done. Seats that are taken or rejected are skipped.
+--- Sells half of an event's seats, unless an earlier run has done so. It skips seats that are taken or that the rules
+--- reject.
 local function sell_half(event)
     if must(usher.orders { event = event, customer = "demo-1" })[1] then return end
     for i, seats in ipairs(parties()) do

@@ -38,8 +38,8 @@ Items.__index = Items
 
 local function new_items(prefix) return setmetatable({ list = json.list(), prefix = prefix, seen = {} }, Items) end
 
---- Adds a completion candidate if it matches the typed prefix and is new. `open` means that the word continues after
---- it.
+--- Adds a completion candidate if it matches the typed prefix and is not listed yet. `open` is true if the candidate is
+--- only the start of a word, as in "FLOOR*".
 function Items:add(text, help, open)
     text = tostring(text)
     if starts(text, self.prefix) and not self.seen[text] and #self.list < CANDIDATES_MAX then
@@ -219,8 +219,8 @@ local BY_ARGUMENT = {
     ["best count"] = ticket_types, ["best tickets"] = ticket_types,
 }
 
---- Calls the argument's own `complete` function. Returns nil if it has none or the call fails. For a policy's command,
---- the function runs as a read on this node.
+--- Returns the candidates from the argument's own `complete` function, or nil if there is no such function or the call
+--- fails. For a policy's command, the function runs as a read on this node.
 local function own_words(command, argument, prefix)
     if not argument.complete then return nil end
     if command.kind == "node" then return node.complete(command.name, argument.name, prefix) end
@@ -279,7 +279,8 @@ local COMMON = {
     { name = "dry-run", type = "bool", option = true, help = "show what would happen, without changing anything" },
 }
 
---- Adds the options that the line can still take to the completion candidates.
+--- Adds the options that the command still accepts to the completion candidates. An option that the line already has is
+--- left out, unless it can be repeated.
 local function complete_options(line, items)
     local function add(argument)
         if argument.option and (argument.many or line.options[argument.name] == nil) then

@@ -30,8 +30,8 @@ local function is_same_address(a, b)
         or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
 end
 
---- Searches for orders with the person's email address or, if the person has none, with the same phone number and name.
---- A name alone is not enough, because different people can have the same name.
+--- Searches for orders with the person's email address. If the person has no email address, it searches for orders with
+--- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
     local text, found = person.email or person.name and person.phone, {}
     if not text then return found end

@@ -149,8 +149,8 @@ local function check_digest(members)
     return row("digest", "ok", ("%d of %d nodes were compared at the same index and agree"):format(equal, #members))
 end
 
---- Returns a report row called `name` that says whether all members report the same value for `key`. `what` names the
---- values in its text. Members without a recent report are ignored.
+--- Returns a report row called `name` that says whether all members report the same value for `key`. `what` is the
+--- plural noun for those values in the row's text, such as "binaries". Members without a recent report are ignored.
 local function check_same(members, name, key, what, advice)
     local first, other
     for _, member in ipairs(fresh(members)) do
@@ -188,7 +188,8 @@ local function check_tzdata(members)
     return row("tzdata", "ok", ("version %s on %d of %d nodes"):format(first or "unknown", #versions, #members))
 end
 
---- Returns the members that report the flag `key`, and the first one's error location and policy version.
+--- Returns the members whose status has the flag `key` set. It also returns the location of the policy error and the
+--- policy version that the first of those members reports.
 local function members_reporting(members, key)
     local list = {}
     for _, member in ipairs(members) do
@@ -203,7 +204,8 @@ local function show(version, place)
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
 end
 
---- Returns an error row if a member could not load the policy or a plugin, or has seen one fail.
+--- Returns an error row if the policy or a plugin failed to load or failed at run time on one of the members in
+--- `reporting`. Otherwise returns nil.
 local function policy_error(reporting)
     local refused, place, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
@@ -244,7 +246,8 @@ local function check_policy(members)
                 "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
-    local active, loaded = node.policy(), #members_reporting(reporting, "policy_told") -- Old nodes omit it.
+    -- Counts the members that report whether the policy has loaded. Older nodes do not report that.
+    local active, loaded = node.policy(), #members_reporting(reporting, "policy_told")
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
         active.name ~= "" and active.name or "an unnamed policy", active.version,
         loaded == #members and "all " or loaded .. " of ", #members))
@@ -325,7 +328,8 @@ local function check_scripts(members)
     return row("scripts", "ok", "no script has failed on this node")
 end
 
---- What each kind of problem with a plugin means: its status, its summary for another node, and the advice.
+--- For each kind of plugin problem: the row's status, the text to show if the problem is on another node, and the
+--- advice.
 local PLUGIN_PROBLEMS = {
     { kind = "not_loaded", status = "error", summary = "a plugin failed to load",
         advice = "install a corrected version, or run `usher plugin rollback NAME`" },
@@ -356,7 +360,7 @@ end
 
 local BACKUP_DAYS, DAY_MS = 7, 86400000
 
---- Adds a row with the progress of the migration while orders are stored in the format of an older version.
+--- Adds a row with the number of orders that are still stored in an older version's format, if there are any.
 local function check_migration(rows, status)
     if status.orders_to_migrate == 0 then return end
     rows[#rows + 1] = row("migration", "ok", ("%d orders are left to migrate%s"):format(status.orders_to_migrate,

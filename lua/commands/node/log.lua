@@ -44,7 +44,7 @@ local function rows_of(entry, into)
     end
     for _, transaction in ipairs(entry.transactions) do
         local what = text_of(transaction)
-        if transaction.command == "" then -- The node created it, for example to expire a hold.
+        if transaction.command == "" then -- The node created this transaction itself, for example to expire a hold.
             what = #transaction.effects > 0 and table.concat(transaction.effects, ", ") or "(nothing)"
         end
         add(transaction.user, what, transaction)
@@ -74,7 +74,8 @@ local function range_of(text, oldest, newest, limit)
     return first, last
 end
 
---- Streams the log's rows from index `from` on as entries commit. It returns only with an error.
+--- Streams the log's rows to the client as entries commit, starting at the index `from`. It returns only if an error
+--- occurs.
 local function follow(ctx, from)
     local feed <close> = node.feed("commits")
     while true do

@@ -39,7 +39,7 @@ local function percent(part, whole) return whole > 0 and math.min(100, part * 10
 
 local function megabytes(bytes) return ("%.1f MB"):format(bytes / 1000000) end
 
---- Returns a line that describes the current stage of a change, or nil.
+--- Returns a line that describes the current stage of a membership change, or nil if the stage has no description.
 local function describe(state, address)
     local stage = state.stage
     if stage == "reaching" then
@@ -63,8 +63,8 @@ local function describe(state, address)
     return nil
 end
 
---- Starts a membership change and polls until it is done. Prints each new stage, and repeats it every few seconds.
---- Returns the final state, or nil, message, code and hint.
+--- Starts a membership change and polls until it is done. It prints each new stage, and repeats the current stage every
+--- few seconds. Returns the final state, or nil, message, code and hint.
 local function run_change(ctx, kind, address, other, timeout_ms, force)
     local id, last_line, quiet, began = node.change_id(), nil, 0, now()
     while true do
@@ -133,8 +133,8 @@ local function forecast(plus, minus, lost)
     }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
 end
 
---- Prints how a membership change will affect the quorum. It adds `plus` voters and removes `minus` voters, and `lost`
---- is how many of the removed voters are reachable now.
+--- Prints how a membership change will affect the quorum. The change adds `plus` voters and removes `minus` voters.
+--- `lost` is how many of the removed voters are reachable now.
 local function print_forecast(ctx, plus, minus, lost)
     local cases = forecast(plus, minus, lost)
     if not cases then return end
@@ -143,8 +143,8 @@ local function print_forecast(ctx, plus, minus, lost)
         describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
 end
 
---- Returns 1 if the member at `address` is a reachable voter and 0 otherwise, and the member. Returns nil for a
---- non-member.
+--- Returns two values for the member at `address`: 1 if it is a reachable voter or else 0, and the member itself.
+--- Returns nil if no member has this address.
 local function reachable_of(address)
     for _, member in ipairs(node.members()) do
         if member.address == address then return member.voter and member.reachable and 1 or 0, member end

@@ -1,7 +1,7 @@
 --- The command `plugin VERB`, which manages plugins through the transactions of lua/commands/plugins.lua. A bundle
 --- arrives here as JSON: the `usher` binary reads a folder (src/console/programs), and other clients send the JSON.
 
--- The qualified names reach the built-in commands even if a policy has commands with these names.
+-- Calls a built-in command. The prefix "usher:" selects it even if the policy has a command with the same name.
 local function call(name, arguments) return usher["usher:" .. name](arguments) end
 
 local verbs = {}
@@ -62,7 +62,7 @@ function verbs.remove(req)
     return response
 end
 
---- For each verb: its usage, the least and the most arguments, and its options.
+--- For each verb: its usage text, the minimum and maximum number of arguments, and the options that it accepts.
 local FORMS = {
     list = { "", 0, 0 },
     show = { "NAME [--only FILE]", 1, 1, only = true },

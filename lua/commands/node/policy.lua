@@ -141,7 +141,7 @@ local function stored(version)
     return record.files, version, record
 end
 
--- Returns a version's files for a comparison or a rehearsal. For version 0 it omits the built-in commands.
+-- Like stored(), but leaves the built-in commands out of version 0, so that the files can be compared or rehearsed.
 local function policy_of(version)
     local files, found, code, hint = stored(version)
     if files and found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
@@ -238,7 +238,7 @@ function verbs.deploy(req)
         return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
     end
     local expect = req.expect
-    if not expect then -- Fail if another deployment gets in between.
+    if not expect then -- Expect the newest version, so that this request fails if another policy is deployed first.
         local files, version, code, hint = stored()
         if not files then return nil, version, code, hint end
         expect = version

@@ -1,8 +1,9 @@
---- The command `reconcile`, which asks the plugin of each payment provider to compare the ledger with its records.
+--- The command `reconcile`, which makes each payment plugin compare the ledger with its provider's records.
 
 local PERIOD_DEFAULT_MS = 30 * 86400000
 
---- Returns the names of the enabled plugins that can be reconciled, or only `wanted` if it is given.
+--- Returns the names of the enabled plugins that have a NAME-reconcile command. If `wanted` is given, other names are
+--- left out.
 local function provider_names(wanted)
     local names = {}
     for _, one in ipairs(assert(usher.call "usher:commands")) do

@@ -32,7 +32,8 @@ local function start_of_day(day, zone)
     error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
 end
 
---- Parses the value of --from or --to. A day stands for all of its hours, and a time for one moment.
+--- Parses the value of --from or --to into a time range. A day covers the whole local day. For a time of day, both
+--- results are that moment.
 ---@return integer first_ms The first moment that the text includes.
 ---@return integer end_ms The first moment after it.
 local function parse_bound(option, text, zone)
@@ -53,8 +54,9 @@ local function parse_bound(option, text, zone)
     return ms, ms
 end
 
---- Returns the timestamps that delimit a report's intervals, and the first local day of each, such as "2026-05-01".
---- Each day or month is one interval if the set of groups `by` has it. Otherwise the whole period is one.
+--- Returns the timestamps that delimit a report's intervals, and the first local day of each interval, such as
+--- "2026-05-01". `by` is the set of groups. If it contains `day` or `month`, each day or month is one interval.
+--- Otherwise the whole period is one interval.
 local function intervals_of(req, zone, by)
     local from = parse_bound("from", req.from or "today", zone)
     local _, to = parse_bound("to", req.to or "today", zone)
@@ -154,7 +156,8 @@ local function sorted_rows(kind, totals, groups, zone, days)
     return rows
 end
 
---- Adds the title of each row's event or production, and the start of its event, unless those have been removed.
+--- Adds to each row the title of its event or production, and the event's start time. A removed event or production has
+--- no title.
 local function add_titles(rows)
     local known = {}
     for _, row in ipairs(rows) do

@@ -1,5 +1,5 @@
---- The command `search`. It is a node command so that it can work in slices, and so that its text never enters the
---- replicated log. Error messages must not quote the text either.
+--- The command `search`. It is a node command so that a long search can pause for other requests, and so that the
+--- search text never enters the replicated log. Error messages must not quote the text either.
 local node = ...
 
 local LIMIT_DEFAULT, LIMIT_MAX = 100, 1000

@@ -12,7 +12,7 @@ local function next_change(feed)
     return nil, message, stale
 end
 
---- Sends one event's changes after the log index `from`, until the event is removed or the feed fails.
+--- Sends one event's changes after the log index `from` to the client, until the event is removed or the feed fails.
 local function follow(ctx, feed, from, event)
     while true do
         ctx:resume("watch", event)

@@ -1,7 +1,8 @@
 --- The command `webhooks`, which shows the delivery status of the profile's webhooks, and retries or tests one.
 local node = ...
 
---- Returns a webhook's status. The sending node knows it directly, and other nodes read it from the replicated state.
+--- Returns a webhook's row in the status list. The node that sends the messages has the current status (`here`). Other
+--- nodes use the status that was last stored in the replicated state (`noted`).
 local function row_of(webhook)
     local known = webhook.here or webhook.noted
     if not known then return { webhook = webhook.webhook, url = webhook.url, state = "new", waiting = 0 } end
