@@ -46,7 +46,8 @@ local function check_profile(profiles, name, seen)
     if #given > 0 then return check_short_profile(name, given) end
     local profile = types.check_keys(name, given, keys)
     local base = profile.extends
-    if types.is_unset(base) then return profile end -- The unknown base may have the required keys.
+    -- The base profile's name comes from an unset environment variable, so the required keys cannot be checked.
+    if types.is_unset(base) then return profile end
     if base then
         if seen[base] then fail(name .. ".extends", "`%s` extends itself", base) end
         if profiles[base] == nil then
@@ -86,7 +87,8 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
---- Changes a profile for `usher demo`: the test provider is allowed, and mails go to a mailbox instead of a relay.
+--- Changes a profile for `usher demo`: it allows the test payment provider, and stores mails in a mailbox instead of
+--- sending them.
 local function adapt_for_demo(profile)
     profile.mail, profile.plugins = nil, profile.plugins or {}
     profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
@@ -149,8 +151,9 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns the settings that must be the same on all nodes, as the text whose hash they compare. It includes the webhook
--- secrets, because receivers would reject the messages of a new leader that signs with another one.
+-- Returns the settings that must be the same on all nodes as one text, whose hash the nodes compare. The key
+-- `ignored_key` is left out. The text includes the webhook secrets, because receivers would reject the messages of a
+-- new leader that signs with a different secret.
 local function shared_text(profile, quote, ignored_key)
     local shared = {}
     for _, key in ipairs(keys) do
@@ -163,7 +166,8 @@ local function shared_text(profile, quote, ignored_key)
     return table.concat(parts)
 end
 
---- Validates all profiles and returns one of them in long form, with its defaults.
+--- Validates all profiles, and returns the one that options.profile names, with short forms expanded and defaults
+--- filled in.
 ---@param profiles any The value that the configuration file returned.
 ---@param options { file: string, profile: string, port_shift: integer, demo: boolean, quote: function }
 --- `quote` encodes a JSON string.
@@ -174,7 +178,8 @@ end
 function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
-    -- The demo's changes are not compared, so that a node that is started by hand can join its cluster.
+    -- The hash is computed before the demo's changes, so that a node that is started manually can join the demo's
+    -- cluster.
     local shared, shared_without_scripts = shared_text(profile, quote), shared_text(profile, quote, "scripts")
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)

@@ -60,7 +60,7 @@ local retention = {
     end,
 }
 
--- The format is that of Standard Webhooks. The error message must not repeat the value.
+-- A signing secret in the format of the Standard Webhooks specification. The error message must not reveal the value.
 local webhook_secret = {
     name = "string",
     check = function(path, value)
@@ -74,7 +74,7 @@ local webhook_secret = {
 }
 
 local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
--- A receiver gets messages about money and check-ins only if it asks for them.
+-- A receiver gets messages about payments, refunds and check-ins only if its `events` lists them.
 local ALL_WEBHOOK_EVENTS = table.move({ "admitted", "payment", "refund_owed", "refund" }, 1, 4, #WEBHOOK_EVENTS + 1,
     { table.unpack(WEBHOOK_EVENTS) })
 
@@ -193,8 +193,9 @@ local webhook = types.record {
 local secret_values = types.map(types.string, function(name) return name:find "^[%w_]+$" end,
     'a secret needs a name of letters, digits and `_`: write token = env "SOME_VARIABLE"')
 
--- Becomes a list of { name, value }. A secret whose variable is not set is left out, so that a node still starts and
--- sells without it, and so that clients can use the profile. `doctor` reports the missing secret.
+-- The type of a plugin's `secrets`, which it converts to a list of { name, value }. A secret whose environment variable
+-- is not set is left out, so that the node still starts and sells tickets, and so that clients can use the profile.
+-- `doctor` reports the missing secret.
 local plugin_secrets = {
     name = "table of named strings",
     check = function(path, value)

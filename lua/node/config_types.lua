@@ -1,5 +1,5 @@
---- The value types of configuration keys. A type validates a value and converts it to its long form.
---- The keys themselves are declared in node/config_keys.lua.
+--- The value types of configuration keys. A type validates a value and converts it to its long form, in which any
+--- shorthand is expanded. The keys themselves are declared in node/config_keys.lua.
 local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
@@ -40,7 +40,8 @@ function M.sorted_keys(t)
     return keys
 end
 
---- Returns the end of a message about an unknown name: the closest valid name, or all of them.
+--- Returns a suffix for an error message about the unknown name `word`. The suffix suggests the closest of `names`, or
+--- lists them all if none is close.
 ---@param word any
 ---@param names string[]
 ---@return string
@@ -52,7 +53,7 @@ function M.suggestion(word, names)
     return "; use one of: " .. table.concat(names, ", ")
 end
 
---- Returns `value` if it has the Lua type `kind`.
+--- Returns `value` if it has the Lua type `kind`. Otherwise raises a configuration error for the key at `path`.
 ---@param path string
 ---@param value any
 ---@param kind string
@@ -63,8 +64,9 @@ function M.expect(path, value, kind)
 end
 local expect = M.expect
 
--- `env "NAME"` returns a placeholder if the variable is not set, and so does any concatenation with it. Types skip
--- placeholders, because a missing variable is an error only in the profile that is in use.
+-- The metatable of the placeholder that `env "NAME"` returns if the variable is not set. Concatenating text with a
+-- placeholder gives the placeholder again. Validation skips placeholders, because a missing variable is an error only
+-- in the profile that is in use.
 local Unset = {}
 
 ---@param name string The name of the environment variable.
@@ -92,7 +94,7 @@ M.string = {
     end,
 }
 
---- Returns a string type that accepts what `valid` accepts.
+--- Returns a type for the strings that match the pattern or predicate `valid`.
 ---@param name string A noun, such as "origin".
 ---@param valid string|fun(text: string): any A Lua pattern or a predicate.
 ---@param advice string Tells the user what to write instead.
@@ -199,7 +201,8 @@ function M.check_required(path, record, keys)
     end
 end
 
---- Validates the keys that `value` has, and returns them in long form.
+--- Validates each key that the table `value` has against the declarations in `keys`, and returns a copy with shorthand
+--- expanded. It does not check for missing keys.
 ---@param path string
 ---@param value any
 ---@param keys ConfigKey[]

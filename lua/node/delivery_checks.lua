@@ -2,10 +2,10 @@
 -- luacheck: read globals now
 local M = {}
 
---- The share of an owner's limits from which its queues are reported.
+--- `doctor` warns when a plugin's or the policy's jobs use at least this share of their limit.
 local NEARLY_FULL = 0.8
 
---- Returns the row for a queue that is stuck. Webhooks and jobs are reported in the same form.
+--- Returns the `doctor` row for a webhook or job queue that is stuck. Both are reported in the same form.
 local function stuck(check, queue, problem, waiting, last_error, advice)
     local text = ("%s %s, %d waiting%s"):format(queue, problem, waiting, last_error and ": " .. last_error or "")
     return { check = check, status = "warn", text = text, advice = advice }
@@ -45,7 +45,8 @@ local function queue_problem(queue)
     end
 end
 
---- Appends a row for each owner whose jobs are near a limit. At the limit, transactions that enqueue are rejected.
+--- Appends a row for each job owner (a plugin or the policy) that is near its limit on jobs or bytes. At the limit,
+--- transactions that add a job are rejected.
 local function add_full_owners(rows, queues, limits)
     local owners, usage = {}, {}
     for _, queue in ipairs(queues) do

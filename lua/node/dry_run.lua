@@ -1,5 +1,5 @@
---- Turns the VM of a client script into a dry run. Transaction commands run on a copy of the state. Everything else
---- that could have an effect is listed and skipped.
+--- Turns the VM of a client script into a dry run. Transaction commands run on a copy of the state. Other actions with
+--- side effects, such as HTTP requests and mails, are skipped and listed in the output.
 
 --- The built-in node commands that only read. They run on the node, so they do not see the dry run's changes.
 local READ_ONLY = {}
@@ -26,7 +26,8 @@ local function command_line(...)
     return table.concat(words, " ", 1, words.n)
 end
 
---- Copies the state, after waiting until this node has every write that was acknowledged before.
+--- Waits until this node has applied every write that was acknowledged so far, and then returns a copy of the state.
+--- Raises an error on failure.
 local function copy_state(context)
     local result, message, code, hint = context.host.call("usher:events", "--linearizable")
     if result then result, message, code, hint = context.host.call("usher:events") end

@@ -1,7 +1,7 @@
 --- Implements http{...} for scripts (docs/guides/scripts.md) on top of host.http.
 local is_secret = require("engine.codecs").crypto.is_secret
 
---- Converts a value to text, but leaves a secret as it is, for C to read.
+--- Converts a value to a string. A Secret object is returned unchanged, because only C code can read its text.
 local function text_or_secret(value) return is_secret(value) and value or tostring(value) end
 
 --- Returns the request's headers as a sorted list of "Name: value".

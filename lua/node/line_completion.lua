@@ -24,7 +24,8 @@ end
 
 local items, seen = json.list(), {}
 
---- Adds a completion candidate if it starts with `prefix` and is new. `open` means that the word continues after it.
+--- Adds a completion candidate if it starts with `prefix` and is not listed yet. `open` is true if more may be typed
+--- directly after the candidate, without a space.
 local function add(text, help, open, prefix)
     if type(text) == "string" and text:sub(1, #prefix) == prefix and not seen[text] then
         seen[text] = true
@@ -86,8 +87,8 @@ local function resolve_path(path)
     return value
 end
 
---- If the cursor is at an argument name inside `usher.NAME{`, adds that command's arguments and returns the typed
---- prefix.
+--- If the cursor is at an argument name inside `usher.NAME{`, adds that command's argument names to the candidates and
+--- returns the part of the name typed so far. Otherwise returns nil.
 local function add_argument_names(text)
     local name, inside = text:match("usher%.([%a_][%w_]*)%s*{([^{}]*)$")
     local prefix = inside and inside:match("[,%s]([%a_][%w_]*)$") or inside and inside:match("^([%a_]*)$") or

@@ -26,12 +26,13 @@ local function encoded_words(text)
     return table.concat(words, "\r\n ")
 end
 
---- Returns whether a header can contain the text as it is.
+--- Returns whether the text is short, printable ASCII that a header can contain without encoding.
 local function is_plain(text)
     return #text <= PLAIN_TEXT_BYTES_MAX and not text:find "[^ -~]" and not text:find("=?", 1, true)
 end
 
---- Returns text as a safe header value: on one line, and MIME-encoded unless it is plain.
+--- Returns text as a safe header value. The value is on one line, and is MIME-encoded unless it is short, printable
+--- ASCII.
 local function header_text(text)
     text = single_line(text)
     return is_plain(text) and text or encoded_words(text)
@@ -46,7 +47,8 @@ function M.is_address(text)
     return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
 end
 
---- Converts "a@b", "Name <a@b>" or { name =, address = } to the last of these forms. Returns nil if it is invalid.
+--- Converts an address to the form { name =, address = }. The input may be "a@b", "Name <a@b>" or such a table. Returns
+--- nil if the address is invalid.
 ---@param value string|MailAddress
 ---@return MailAddress?
 function M.mailbox(value)
@@ -78,7 +80,8 @@ end
 
 -- ---- Parts of the body ----
 
---- Returns a MIME part with the given headers. Base64 keeps any content from containing a boundary or a long line.
+--- Returns a MIME part with the given headers. The content is base64-encoded, so that it cannot contain a MIME boundary
+--- or an overlong line.
 local function single_part(headers, content)
     local encoded, lines = crypto.base64(content), {}
     for at = 1, #encoded, 76 do lines[#lines + 1] = encoded:sub(at, at + 75) .. "\r\n" end
@@ -99,7 +102,8 @@ local function attachment_part(file)
     return single_part(file.id and ("%s\r\nContent-ID: <%s>"):format(headers, file.id) or headers, file.body)
 end
 
---- Combines MIME parts into a multipart of the given subtype. A single part is returned as it is, and none as nil.
+--- Combines MIME parts into a multipart of the given subtype. If there is only one part, it returns that part
+--- unchanged. If there are none, it returns nil.
 local function multipart(subtype, parts)
     if #parts <= 1 then return parts[1] end
     local boundary = "=_" .. subtype

@@ -1,4 +1,4 @@
---- The checks of `doctor` for money that needs a person's attention.
+--- The checks of `doctor` for payments and refunds that staff must resolve manually.
 -- luacheck: read globals now usher
 local M = {}
 
@@ -7,8 +7,9 @@ local ROWS_MAX = 200
 
 local function count_of(list) return #list >= ROWS_MAX and ROWS_MAX .. " or more" or tostring(#list) end
 
---- Appends a row if there are unmatched payments, and one if refunds have been owed for long. It reads this node's own
---- state, because `doctor` must also work without a leader.
+--- Appends a warning row if there are payments that the ledger could not record ("unmatched"), and another if refunds
+--- have been outstanding for more than OWED_DAYS. It reads this node's own state, because `doctor` must also work
+--- without a leader.
 ---@param rows table[] The rows of `doctor`.
 function M.add(rows)
     local unmatched = usher.call("usher:payments", { unmatched = true, ["local"] = true }) or {}

@@ -1,5 +1,5 @@
---- Loads a plugin for the script VM, and calls its routes, jobs, timers and node commands.
---- Everything that reaches outside Lua is a parameter, so that tests can run a plugin without a node.
+--- Loads a plugin for the script VM, and calls its routes, jobs, timers and node commands. All access to the outside
+--- world is passed in as `services`, so that tests can run a plugin without a node.
 local plugin_http = require "node.plugin_http"
 local plugin_loader = require "engine.plugin"
 local plugin_routes = require "engine.plugin_routes"
@@ -71,7 +71,7 @@ local function callable_commands(definition)
 end
 
 --- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
---- the same list, but this check reports the line at fault.
+--- the same list, but the error from this check names the offending line of the plugin.
 local function new_usher(state, services)
     local function declared(name)
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
@@ -90,7 +90,8 @@ local function new_usher(state, services)
     })
 end
 
---- Returns the plugin's `http` or `mail` function, which works only if `needs` has it.
+--- Returns the plugin's `http` or `mail` function, as `name` selects. That function raises an error unless the plugin
+--- declares `name` in its `needs`.
 local function if_declared(state, services, name)
     return function(request)
         if not state.needs[name] then
@@ -100,7 +101,8 @@ local function if_declared(state, services, name)
     end
 end
 
---- Returns ctx.secrets, in which reading an absent required secret is an error, and the names of the missing ones.
+--- Returns the table ctx.secrets, and a list of the required secrets that this node lacks. Reading a missing required
+--- secret or an undeclared secret from the table raises an error.
 local function new_secrets(definition, services)
     local secrets, declared, missing = {}, {}, {}
     for _, declaration in ipairs(definition.secrets) do
@@ -119,7 +121,8 @@ local function new_secrets(definition, services)
     }), missing
 end
 
---- Adds the methods that reach the plugin's jobs and keys. Each is one transaction, and raises an error if it fails.
+--- Adds the methods enqueue, get, set and keys to a plugin's `ctx`. Each method runs one transaction, and raises an
+--- error if the transaction fails.
 local function add_storage(ctx, name, services)
     local function run(self, command, arguments)
         if type(self) ~= "table" or self.name ~= name then error("use a colon, as in ctx:get(key)", 3) end

@@ -1,10 +1,12 @@
---- Calls a plugin's route: completes the request table, and validates and encodes the response.
+--- Calls a plugin's HTTP route. It adds the parsed query, headers and body to the request table, and validates and
+--- encodes the response.
 local url = require "usher.url"
 
 local M = {}
 
 ---@class RouteOutput
---- Sends the status and the header lines. Without a body, it starts a stream and returns whether a client reads it.
+--- `respond` sends the status and the header lines. Without a body, it starts a stream and returns whether a client is
+--- reading the stream.
 ---@field respond fun(status: integer, type: string?, lines: string, body: string?, cached: boolean?): boolean
 ---@field write fun(text: string) Sends a part of a stream, and waits while the client is slow.
 
@@ -104,7 +106,8 @@ local function header_value(name, value)
     return value
 end
 
---- Returns the header lines, and the values by lowercase name. Content-Type is left out of the lines.
+--- Validates a response's headers. Returns them as HTTP header lines without Content-Type, and as a table of values by
+--- lowercase name.
 local function header_lines(headers)
     if type(headers) ~= "table" then invalid "`headers` must be a table" end
     local lines, given = {}, {}

@@ -1,5 +1,5 @@
---- Implements `policy download`, with which `usher policy debug` copies the replay window from a node. Bytes are sent
---- as "data" frames in base64 (docs/reference/resp.md).
+--- Implements `policy download`, which `usher policy debug` uses to copy a snapshot and the recent log entries from a
+--- node. Bytes are sent as "data" frames in base64 (docs/reference/resp.md).
 -- luacheck: read globals now sleep
 local crypto = require "usher.crypto"
 
@@ -13,7 +13,8 @@ local function send(ctx, bytes)
     end
 end
 
---- The parts that can be downloaded. Each function receives the node library, the context and the part's numbers.
+--- The parts that can be downloaded. Each function receives the node library, the command's context, and the log
+--- indices from the command line.
 local parts = {}
 
 --- Returns the range of the log that is needed to replay the entries after `index`.
@@ -44,7 +45,7 @@ function parts.rejections(node, ctx)
     return { nodes_missing = missing }
 end
 
---- Sends the snapshot of entry `index`. Index 0 is the empty state, which has no bytes.
+--- Sends the snapshot that was taken at the log index `index`. Index 0 is the empty state, for which nothing is sent.
 function parts.snapshot(node, ctx, index)
     local read <close> = node.replay.snapshot(index)
     while index > 0 do

@@ -37,8 +37,8 @@ end
 
 local function is_list(value) return type(value) == "table" and json.is_list(value) end
 
---- Joins a list for an argument that takes several values in one word, as its usage "NAME[,NAME...]" shows.
---- Returns any other value unchanged.
+--- If `value` is a list and the argument's usage has the form "NAME[,NAME...]", returns the items joined with commas.
+--- Otherwise returns `value` unchanged.
 local function joined(argument, value)
     local commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true)
     if not (commas and is_list(value)) then return value end
@@ -198,7 +198,8 @@ local function with_cursor(words, after)
     return out
 end
 
---- Runs a command. If it returns a truncated list and has no --limit, fetches the remaining pages and joins them.
+--- Runs a command. If the response is a truncated list and the command line has no --limit, it fetches the remaining
+--- pages and returns the whole list.
 local function call_all_pages(words)
     local results = table.pack(host.call(table.unpack(words)))
     local list = results[1]
@@ -295,8 +296,8 @@ end
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
---- Converts seconds, or text such as "500ms" or "15m", to milliseconds. Raises an error at stack level `level` if the
---- value is invalid.
+--- Converts seconds, or text such as "500ms" or "15m", to milliseconds. If the value is invalid, it raises an error at
+--- stack level `level`, with a message that starts with the name `what`.
 local function milliseconds(duration, what, level)
     local ms
     if type(duration) == "number" then
@@ -403,8 +404,8 @@ for _, level in ipairs { "debug", "info", "warn", "error" } do
     end
 end
 
---- Displays the results of a chunk and returns the first one. The results `nil, message, code` are raised as an error.
---- Nil values are displayed only if `whole` is true, which it is for a console statement.
+--- Displays the results of a Lua chunk and returns the first one. If the results are `nil, message, code`, it raises
+--- them as an error instead. Nil values are displayed only if `whole` is true, as it is for a console statement.
 local function echo(results, whole)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
         raise_rejection(results[2], results[3], results[4])
@@ -471,7 +472,8 @@ end
 --- Loads any built-in module. Built-in commands get it as `node.require`.
 M.require_builtin = require
 
---- Loads a built-in module for a plugin. Its file also runs in the policy VM, so it may require modules for rules.
+--- Loads a built-in module for a plugin. A plugin's source also runs in the policy VM, so it may require any `usher.*`
+--- module, including those for rules.
 local function require_for_plugin(name)
     if name:find "^usher%." or name == "engine.cjson" or name == "engine.cjson.safe" then return require(name) end
     error(("module '%s' is not available to plugins"):format(name), 0)

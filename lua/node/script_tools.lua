@@ -24,7 +24,7 @@ local function label(argument, is_option)
     return "--" .. argument[1] .. (argument[2] == "bool" and "" or " " .. name)
 end
 
---- Returns the usage line and the whole help text of a declaration.
+--- Returns the usage line and the full help text of the script `name`, from the declaration of its arguments.
 local function help_text(name, declaration)
     local usage, lines = { "usage: usher run [--dry-run]", name }, {}
     for _, group in ipairs { "args", "options" } do
@@ -90,7 +90,8 @@ local function trim(text)
     return first and text:match("^.*[^%s\0]", first)
 end
 
---- Returns the position of each column by its normalized name, or nil unless the row has all required names.
+--- Treats a CSV row as the header, and returns the position of each column by its normalized name. Returns nil if the
+--- row lacks one of the `required` names.
 local function header_of(cells, required)
     local positions, repeated = {}, nil
     for i, cell in ipairs(cells) do
@@ -105,7 +106,8 @@ local function header_of(cells, required)
     return repeated and reject("rename one of them", "two columns are named `%s`", repeated) or positions
 end
 
---- Finds the header, which may follow a title. Returns all rows, the header's position, and its columns.
+--- Parses CSV text and finds its header row, which may follow some title lines. Returns all rows, the header row's
+--- number, and the position of each column by name.
 ---@return any[] rows
 ---@return integer header
 ---@return table<string, integer> columns
@@ -152,7 +154,8 @@ local function iso_clock(text)
     return ("%02d%s"):format(half == "" and hour or hour % 12 + (half:lower() == "p" and 12 or 0), rest)
 end
 
---- Implements script.iso_date.
+--- Implements script.iso_date, which converts a date as spreadsheets write it to the form "2027-05-01 19:30". `order`
+--- says whether the day ("dmy") or the month ("mdy") comes first. Returns nil and a message on failure.
 local function iso_date(text, order)
     if order ~= nil and order ~= "dmy" and order ~= "mdy" then
         reject(nil, "the order of dates must be dmy or mdy, not `%s`", order)
@@ -197,8 +200,8 @@ local function to_outcome(response, message, code, hint)
     return { response = response, message = message, code = code, hint = hint }
 end
 
---- Sends writes at once and returns their outcomes in order. While the cluster cannot decide some of them, for example
---- during an election, it sends those again with the same request IDs.
+--- Sends write commands in one batch and returns their outcomes in order. Commands that fail with a temporary error,
+--- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
 local function send_writes(context, writes)
     local outcomes, positions, deadline = {}, {}, context.host.now() + RETRY_MS
     while #writes > 0 do
@@ -223,7 +226,8 @@ end
 --- If `on_result` is given, it is called with each command's position and results.
 local function run_batch(context, commands, on_result)
     local prefix, failures, first = "", {}, 1
-    for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end -- It starts each request ID.
+    -- A random prefix for the request IDs of this batch.
+    for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end
     while first <= #commands do
         local writes, last, kinds = {}, context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands), {}
         for i = first, last do

@@ -29,7 +29,8 @@ local function json_of(argument, text)
         .. '"'
 end
 
--- Returns the values of each argument, or nil if the words do not fit the definition.
+-- Maps each argument of `definition` to the JSON texts of its values in the command line `words`. Returns nil if the
+-- words do not fit the definition.
 local function values_of(definition, words)
     local options, values, next_word, position = {}, {}, 2, 1
     for _, argument in ipairs(definition.args) do
@@ -57,7 +58,8 @@ local function values_of(definition, words)
     return values
 end
 
---- Returns the example as JSON text, or nil if the definition has none or it does not fit the arguments.
+--- Returns the command's example as a JSON request body, or nil if the command has no example or the example does not
+--- fit its arguments.
 ---@param definition table A command, as `commands` returns it.
 ---@return string?
 function M.body(definition)

@@ -7,7 +7,8 @@ local M = {}
 
 local RESPONSE_WORDS = { time = "integer", money = "integer", null = "nil", ErrorCode = "string" }
 
---- The Lua values that each type of argument accepts. Other types accept a string or an integer.
+--- The Lua type that each type of command argument accepts. Argument types that are not listed accept a string or an
+--- integer.
 local ARGUMENT_TYPES = { bool = "boolean", json = "any", int = "integer", money = "integer", seat = "string|table",
     duration = "string|number", string = "string|number" }
 
@@ -64,7 +65,8 @@ local function argument_type(argument)
     return is_list and kind ~= "any" and ("%s|(%s)[]"):format(kind, kind) or kind
 end
 
---- Appends the class of a command's arguments, and its function under each of its names.
+--- Appends to `lines` the annotations for a command: a class for its arguments, and a function for its name and for
+--- each alias.
 local function add_command(lines, command)
     local class = "usher.arguments." .. command.name:gsub("-", "_")
     local response = command.response and lua_type(command.response) or "any"

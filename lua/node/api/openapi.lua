@@ -28,7 +28,7 @@ local WIDER_TYPES = {
     ["set value"] = "any",
 }
 
--- Arguments that no definition lists.
+-- Arguments that many commands accept although the command definitions do not list them.
 local COMMON_ARGUMENTS = {
     dry_run = { name = "dry_run", type = "bool",
         help = "evaluate the request without changing anything; the response gains the fields of `DryRun`" },
@@ -49,7 +49,8 @@ local function seat_schema()
     } } }
 end
 
--- Returns whether the usage of an argument has the form "NAME[,NAME...]". The server then also accepts a JSON list.
+-- Returns whether an argument's usage has the form "NAME[,NAME...]". For such an argument, the server also accepts a
+-- JSON list.
 local function is_comma_separated(argument)
     return argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) ~= nil
 end
@@ -66,8 +67,8 @@ local function argument_schema(command, argument)
     return whole
 end
 
--- Returns the definitions of a command's arguments that are listed in the space-separated `names`. A name is skipped if
--- the command lacks it, as a policy's version of the command may.
+-- Returns the definitions of the command's arguments whose names are in the space-separated string `names`. It skips
+-- names that the command lacks, because a policy may have replaced the command with one that has fewer arguments.
 local function select_arguments(command, names)
     local own, selected = {}, {}
     for _, argument in ipairs(command.args) do own[argument.name] = argument end
@@ -184,7 +185,8 @@ local function argument_names(route, command)
     return guest and table.concat(guest.args, " ") .. (guest.contact and " contact" or "") or route.arguments or ""
 end
 
--- Returns the route of a guest command that routes.lua does not describe. Its response type is that of the command.
+-- Builds a route description for a command that guests may call, for use if routes.lua does not describe the route. The
+-- route has the command's response type.
 local function guest_route(command)
     local typed = command.response and pcall(schema.of, command.response)
     return { command.read and "GET" or "POST", "/shop/" .. command.guest.route, "shop." .. command.name,
