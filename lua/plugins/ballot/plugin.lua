@@ -1,5 +1,6 @@
--- Sells the events that have the attribute `ballot` by lot. Guests enter in the shop, and staff draw the winners.
--- The key "entry EVENT EMAIL" holds an entry, and "by CUSTOMER EVENT EMAIL" lets `forget` find it.
+-- Sells tickets by lottery for events that have the attribute `ballot`. Guests enter in the shop, and staff draw the
+-- winners. Each entry is stored under the key "entry EVENT EMAIL". A second key, "by CUSTOMER EVENT EMAIL", lets
+-- `forget` find a customer's entries.
 
 ---Lists all keys with a prefix. One call of `tx:keys` returns at most 1,000.
 ---@param tx Tx
@@ -55,7 +56,7 @@ local draw = command {
                     tx:set(key, { won = true })
                     winners[#winners + 1] = { order = order.id, customer = entry.customer, email = entry.contact.email }
                 elseif not rejected then
-                    -- A rule that rejects one customer skips that entry, but a lack of seats ends the draw.
+                    -- If a rule rejects one customer, the draw skips that entry. If no seats are left, the draw ends.
                     if #winners == 0 then return nil, reason, "TAKEN" end
                     break
                 end
@@ -68,7 +69,8 @@ local draw = command {
 local ballot_only = rule {
     name = "ballot-only", on = { "take", "reseat", "wait" },
     check = function(tx, ask)
-        -- Rules do not see the user of the waiting list, so the list is closed to everyone.
+        -- When the waiting list offers seats, a rule cannot tell whether a guest or staff joined the list. The list is
+        -- therefore closed to everyone.
         local bypasses = ask.verb == "wait" or ask.waiting or (tx.user.guest and #ask.gains > 0)
         if bypasses and ask.event.attributes.ballot then deny "Tickets for this event are sold by ballot." end
         return true

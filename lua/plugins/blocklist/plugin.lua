@@ -1,4 +1,5 @@
---- Keeps listed customers from holding, booking or receiving seats. Install it with `usher plugin install blocklist`.
+--- The plugin's rule: rejects the request (`ask`) if its customer is on the blocklist, so that listed customers cannot
+--- hold, book or receive seats. Install the plugin with `usher plugin install blocklist`.
 local function check(tx, ask)
     if tx:get(ask.customer) then return nil, tx.plugin.settings.message end
     return true

@@ -8,7 +8,7 @@ local function escape(text)
     return (text:gsub("[\\;,]", "\\%0"):gsub("\r\n?", "\n"):gsub("\n", "\\n"):gsub("%c", " "))
 end
 
---- Folds a long line, without splitting a character.
+--- Splits a line that exceeds LINE_BYTES_MAX into iCalendar continuation lines, without splitting a UTF-8 character.
 local function fold(line)
     local parts = {}
     while #line > LINE_BYTES_MAX do
@@ -34,7 +34,7 @@ end
 ---@field place? string
 ---@field description string
 
---- Returns the file's text.
+--- Returns the text of an iCalendar file with these entries.
 ---@param entries CalendarEntry[]
 ---@param now_ms integer
 ---@return string

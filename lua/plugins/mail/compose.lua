@@ -1,4 +1,5 @@
---- Builds a mail in the buyer's language. The text and the HTML are rendered from the same view, so they agree.
+--- Builds a mail in the buyer's language. The plain text and the HTML are rendered from the same data (the view), so
+--- their contents match.
 local calendar = require "calendar"
 local html = require "usher.html"
 local money = require "usher.money"
@@ -8,7 +9,9 @@ local time = require "usher.time"
 local url = require "usher.url"
 
 local WORDS = { en = require "words.en", de = require "words.de", es = require "words.es", fr = require "words.fr" }
-local IMAGES_MAX = 100 -- Further tickets have only their code as text, because relays limit a message's size.
+-- The most QR code images in one mail. Further tickets show only their code as text, because mail relays limit a
+-- message's size.
+local IMAGES_MAX = 100
 
 --- Returns the venue's own texts by language. Raises an error that names the first invalid entry.
 local function own_texts(settings)
@@ -25,8 +28,8 @@ local function own_texts(settings)
     return texts
 end
 
---- Chooses the language for a buyer's language tag. Returns it, and a function that translates a key and fills in its
---- `{placeholders}`. That function returns nil for an unknown key.
+--- Chooses a supported language for the buyer's language tag. Returns the language code and a function `translate(key,
+--- values)`. `translate` returns the key's text with its `{placeholders}` filled in, or nil for an unknown key.
 local function translator(tag, settings)
     local texts, language = own_texts(settings), (tag or ""):lower():match "^%a*"
     if not (WORDS[language] or texts[language]) then language = settings.language end
@@ -40,7 +43,7 @@ end
 --- Returns the item at `position` of a comma-separated list.
 local function list_item(list, position) return list:match(("[^,]*,"):rep(position - 1) .. "%s*([^,]*)") end
 
---- Formats a time as the clocks at the event show it.
+--- Formats a time in the event's local time zone.
 ---@param event MailEvent
 local function format_time(translate, ms, event)
     local date = event.zone and time.date(ms, event.zone) or time.date(ms + (event.utc_offset_ms or 0))
@@ -94,7 +97,8 @@ local function event_section(translate, event, site, attachments)
     return section
 end
 
---- Returns the mail's translated sentences about the refund, the total and the open balance, as far as they apply.
+--- Returns the mail's translated sentences about the refund, the total and the open balance. Sentences that do not
+--- apply are left out.
 ---@param facts MailFacts
 local function amount_lines(translate, facts)
     local job, lines = facts.job, {}

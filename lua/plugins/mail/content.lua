@@ -4,9 +4,11 @@ local tickets = require "usher.tickets"
 
 local M = {}
 
-local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150 -- These keep a job's data within its limit.
+-- Limits on the cancelled seats, their events and the texts that a job's data lists. They keep the data within its size
+-- limit.
+local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 
---- The parts of a seat's name, or the text for anything else.
+--- A numbered seat's section, row and number, or plain text for a standing area or an unknown seat.
 ---@alias MailSeat string|{ section?: string, row: string, number: string, table?: string }
 
 ---@class MailEvent
@@ -64,7 +66,8 @@ local function describe_event(event)
         minutes = minutes and minutes > 0 and minutes or nil }
 end
 
---- Groups places by their event, and lists their names. A very long list is shortened.
+--- Groups seats and standing places by event, and lists their names for each event. A very long list is truncated with
+--- "…".
 ---@param places Place[]
 ---@return MailEvent[]
 function M.describe_places(places)
@@ -84,7 +87,7 @@ function M.describe_places(places)
     return events
 end
 
---- Groups the order's tickets by their event. With `only`, it omits all other events.
+--- Groups the order's tickets by event. If the event ID `only` is given, it omits all other events.
 local function describe_tickets(tx, order, only)
     local events, by_id = json.list {}, {}
     for _, ticket in ipairs(order.tickets) do
@@ -113,7 +116,8 @@ local function link_key(tx, order)
     return key
 end
 
---- Returns whether a mail still applies. For a reminder of a postponed event, it also returns how long to wait.
+--- Returns whether the job's mail should still be sent now, given the order's current state. For a reminder of a
+--- postponed event, it returns false and the milliseconds to wait.
 local function applies(tx, job, order)
     if not order or M.owner(order) ~= job.owner or not M.address(order) then return false end
     if job.kind == "refund" or job.gone then return true end
@@ -126,7 +130,8 @@ local function applies(tx, job, order)
     return wait_ms <= 0, wait_ms > 0 and wait_ms or nil
 end
 
---- Runs the command `mail-content`. The response has ticket codes and a guest key, so no user may call it.
+--- Implements the command `mail-content`, which returns the data for one mail. The response has ticket codes and a
+--- guest key, so only the plugin itself may call the command.
 ---@param tx Tx
 ---@return MailFacts
 function M.read(tx, req)

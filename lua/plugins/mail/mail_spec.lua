@@ -23,7 +23,7 @@ local function book(house, customer, seats, details)
     return house:grants(("confirm %s --method card"):format(order)).order
 end
 
---- Advances the clock, runs the jobs, and returns the mails that this has sent.
+--- Advances the clock, runs the due jobs, and returns the mails that those jobs sent.
 local function new_mail(house, duration)
     local before = #house:sent_mail()
     for _, job in ipairs(house:advance(duration or "1s")) do assert.is_nil(job.error) end

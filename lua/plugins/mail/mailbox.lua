@@ -6,7 +6,8 @@ local html = require "usher.html"
 local M = {}
 
 local PREFIX, MAILS_MAX = "mailbox:", 50
-local HTML_BYTES_MAX, TEXT_BYTES_MAX = 40000, 16000 -- Together, they must fit in one stored value.
+-- The size limits of a stored mail. They ensure that the mail fits in one stored value.
+local HTML_BYTES_MAX, TEXT_BYTES_MAX = 40000, 16000
 local TIME_MAX = 9999999999999
 
 local PAGE = [[<!doctype html>
@@ -31,7 +32,8 @@ local MAIL = "<summary><strong>{{subject}}</strong> <small>to {{to}}</small></su
 ---@return boolean
 function M.is_enabled(ctx) return ctx.secrets.mailbox ~= nil end
 
---- Returns the body of a mail's HTML with its images embedded, or its text if that would be too long to store.
+--- Returns the body of a mail's HTML with its images embedded. If that HTML is too long to store, it returns the mail's
+--- plain text in a <pre> element instead.
 local function body_of(message)
     local images = {}
     for _, file in ipairs(message.attachments) do

@@ -11,7 +11,7 @@ local triggers = require "triggers"
 
 local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
---- Sends the mail that a job describes, unless the order has changed so that it no longer applies.
+--- Sends the mail that a job describes, unless the order has changed and the mail no longer applies.
 ---@param ctx PluginContext
 ---@param job RunningJob
 local function send(ctx, job)
@@ -23,7 +23,8 @@ local function send(ctx, job)
     if mailbox.is_enabled(ctx) then return mailbox.keep(ctx, message) end
     local sent, problem, code = mail(message)
     if sent then return end
-    -- The relay's reply may repeat the address, and `forget` does not reach the error of a job.
+    -- The relay's reply may contain the buyer's address. Remove it, because `forget` does not erase the error messages
+    -- of jobs.
     problem = ("order %s: %s"):format(job.data.order, (tostring(problem):gsub("%S+@%S+", "[address]")))
     if PERMANENT_ERRORS[code] then return job:give_up(problem) end
     return nil, problem

@@ -25,7 +25,8 @@ local function body_of(req) return type(req.json) == "table" and req.json or {} 
 
 -- ---- Sending tickets again ----
 
---- Serves POST /resend. A job looks for the orders, so neither the response nor its timing reveals whether any exist.
+--- Serves POST /resend. A background job searches for the orders, so neither the response nor its timing reveals
+--- whether the address has any orders.
 ---@param ctx PluginContext
 ---@param req RouteRequest
 function M.resend_route(ctx, req)
@@ -62,7 +63,8 @@ end
 
 local function wait_key(customer, event_id) return ("wait/%s/%s"):format(customer, event_id) end
 
---- Serves POST /wait, which stores the address for the guest's offer at one event.
+--- Serves POST /wait, which stores the e-mail address to notify when the guest is offered seats from an event's waiting
+--- list.
 ---@param ctx PluginContext
 ---@param req RouteRequest
 function M.wait_route(ctx, req)
@@ -91,7 +93,7 @@ end
 
 -- ---- Deleting addresses ----
 
---- The hook `forget`. Returns whether an address was stored for the customer.
+--- The hook `forget`. It deletes the customer's stored e-mail addresses, and returns whether there were any.
 ---@param tx Tx
 ---@param customer string
 ---@return boolean

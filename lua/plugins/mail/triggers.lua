@@ -14,7 +14,8 @@ local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is de
 ---@field amount? integer The amount of a refund.
 ---@field currency? string
 
---- Adds a job that mails the order's buyer. One transaction sends each kind of mail once, unless it has `details`.
+--- Adds a job that sends a mail of this `kind` to the order's buyer. Without `details`, repeated calls in one
+--- transaction for the same order and kind add only one job.
 ---@param tx Tx
 ---@param order Order
 ---@param kind string
@@ -26,7 +27,7 @@ function M.enqueue(tx, order, kind, details)
         { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
 end
 
---- Schedules a reminder for each of the order's events that is still far enough ahead.
+--- Schedules a reminder for each of the order's events whose reminder time is still in the future.
 local function schedule_reminders(tx, order)
     local settings, owner, previous = tx.plugin.settings, content.owner(order), nil
     for _, place in ipairs(settings.remind and order.seats or {}) do
@@ -95,7 +96,7 @@ local function is_past(tx, order)
     return true
 end
 
---- Runs the command `mail-tickets`.
+--- Implements the command `mail-tickets`, which queues a mail with the order's tickets again.
 function M.resend(tx, req)
     local order = req.order
     if not is_booked_with_address(order) then

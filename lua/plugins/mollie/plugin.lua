@@ -17,7 +17,8 @@ end
 
 local function request(...) return (assert(send(...))) end
 
---- Calls `visit` for each object of a list, newest first, until it returns false.
+--- Calls `visit` for each object of the paginated Mollie list at `path`, newest first. It stops when `visit` returns
+--- false.
 local function each(ctx, path, visit)
     local query = "limit=250"
     while query do
@@ -96,7 +97,8 @@ local function describe_refund(refund)
         status = REFUND_STATUSES[refund.status] or "pending", key = metadata_field(refund, "usher_refund") }
 end
 
---- Starts a refund. Mollie rejects a second refund of the same amount with 409 for a while, and the job then retries.
+--- Starts a refund. For a while after a refund, Mollie rejects another one of the same amount with status 409. The job
+--- then fails and is retried later.
 local function refund(ctx, wanted)
     return describe_refund(request(ctx, "POST", path_of(wanted.reference) .. "/refunds",
         { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
@@ -110,7 +112,7 @@ local function refunds(ctx, reference)
     return list
 end
 
---- Returns all chargebacks of the Mollie payment with this reference. A reversed one counts as failed.
+--- Returns all chargebacks of the Mollie payment with this reference. A reversed chargeback gets the status "failed".
 local function chargebacks(ctx, reference)
     local list = {}
     each(ctx, path_of(reference) .. "/chargebacks", function(one)

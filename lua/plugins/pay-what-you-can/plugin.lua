@@ -2,7 +2,8 @@
 -- The policy must have a `price`, because a plugin can only adjust prices.
 local money = require "usher.money"
 
----Returns the price that the buyer has named, and rejects one that is out of bounds.
+--- Returns the ticket price that the buyer has entered, or `regular` if there is none. Rejects the request if the price
+--- is outside the range in the plugin's settings.
 ---@param tx Tx
 ---@param ask Ask
 ---@param place Place
@@ -10,7 +11,7 @@ local money = require "usher.money"
 ---@return integer
 local function named_price(tx, ask, place, regular)
     local named, bounds, currency = ask.answers.ticket_price, tx.plugin.settings, place.event.currency
-    -- The shop holds the seats before it asks.
+    -- The shop holds the seats before it asks for the price, so there may be no answer yet.
     if not named then return regular end
     -- A question's own `min` and `max` are constants, so they cannot come from the settings.
     if named < bounds.min or named > bounds.max then

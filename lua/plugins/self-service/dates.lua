@@ -6,7 +6,8 @@ local words = require "words"
 local M = {}
 
 local CHOICES_MAX, EVENTS_PER_PAGE = 30, 200
-local BUDGET_PERCENT = 40 -- The search for dates ends here, so that the page's other forms still load.
+-- The search for dates stops at this percentage of the transaction's budget, so that the page's other forms still load.
+local BUDGET_PERCENT = 40
 
 --- Returns the order's event, or nil if it has seats at several.
 local function event_of(order)
@@ -17,15 +18,16 @@ local function event_of(order)
     return event
 end
 
---- Returns true if an order may move from the event `from` to `to`: an open event with the same title and currency,
---- before its deadline.
+--- Returns true if an order may move from the event `from` to the event `to`. The target must be open, have the same
+--- title and currency, and not have passed its deadline for changes.
 local function is_other_date(tx, from, to)
     return from ~= nil and to ~= from and to.status == "open" and terms.deadline(tx, to) > tx.now
         and from.attributes.title ~= nil and to.attributes.title == from.attributes.title
         and to.currency == from.currency
 end
 
---- Returns the order's own places at another event, or nil if one of them is missing or taken there.
+--- Returns the seats and standing places of `event` that have the same labels as the order's, or nil if one of them is
+--- missing or taken at that event.
 local function same_places(order, event)
     local places = {}
     for i, place in ipairs(order.seats) do
@@ -37,7 +39,8 @@ local function same_places(order, event)
     return places
 end
 
---- Returns adjacent seats at another event with a wheelchair space for each one that the order has, or nil.
+--- Returns adjacent seats at another event that include as many wheelchair spaces as the order has (`wheelchairs`), or
+--- nil.
 local function accessible_places(tx, order, event, wheelchairs)
     local start = event:seat(order.seats[1].label)
     local block = start and tx:near(start, #order.seats, { wheelchairs = wheelchairs, far = true, most = 1 })[1]
@@ -104,7 +107,7 @@ function M.choices(tx, order, most)
     return choices
 end
 
---- Runs the command `change-date`.
+--- Implements the command `change-date`, which moves an order to another event and charges or refunds the difference.
 ---@param tx Tx
 function M.change(tx, req)
     local order = req.order
@@ -118,7 +121,8 @@ function M.change(tx, req)
     local fee_counts_as_paid = order.paid > paid
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end
-    -- For an order that was paid elsewhere, the ledger assumes that the caller moves the money. A buyer does not.
+    -- If an order was paid outside Usher, the ledger assumes that the caller also settles any price difference outside
+    -- Usher. A buyer cannot do that, so such a change is rejected.
     if fee_counts_as_paid or order.paid > paid or order.refunded > refunded then
         words.reject(order, "DENIED", "paid_elsewhere")
     end

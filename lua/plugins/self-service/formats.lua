@@ -50,7 +50,7 @@ function M.amount(amount, currency)
     end)
 end
 
---- Formats a time as the clocks at the event show it, such as "19 January 2026, 19:30".
+--- Formats a time in the event's local time zone, such as "19 January 2026, 19:30".
 ---@param ms integer
 ---@param event Event
 ---@param with_weekday? boolean
@@ -64,7 +64,8 @@ function M.time(ms, event, with_weekday)
     end)
 end
 
---- Groups consecutive seats of one row or table. Each group is a seat's name with `numbers`, or an area's text.
+--- Groups consecutive seats of the same row or table. A group of seats has the fields of tickets.describe and a list
+--- `numbers`. Standing places form a group that has only a `text`.
 local function group_places(places)
     local groups = {}
     for _, place in ipairs(places) do

@@ -1,5 +1,5 @@
--- Lets buyers cancel, change the date, pass tickets on and offer them for resale, on the venue's terms. Each is a form
--- on the page of the buyer's order. See docs/guides/self-service.md.
+-- Lets buyers cancel tickets, change the date, pass tickets on and offer them for resale, on the venue's terms. Each
+-- action is a form on the buyer's order page. See docs/guides/self-service.md.
 local dates = require "dates"
 local formats = require "formats"
 local resale = require "resale"
@@ -9,7 +9,8 @@ local words = require "words"
 ---@class (partial) usher.Functions
 ---@field check_offer function
 
---- Cancels the tickets that the buyer selected, keeps the cancellation fee, and records the rest as a refund owed.
+--- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee, and the rest of the payment is
+--- recorded as a refund that is due.
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
@@ -44,7 +45,8 @@ local function pass(tx, req)
     return { message = words.label("pass_done", { email = req.email }) }
 end
 
---- Returns a guest command whose first argument is the guest's order. `spec.action` names its setting and its texts.
+--- Returns a guest command whose first argument is the guest's order. `spec.action`, such as "cancel", is the name of
+--- the setting that enables the command, and the prefix of its text keys.
 local function order_command(spec)
     local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
     local names, labels = {}, {}

@@ -27,7 +27,8 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.id)) end
 local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
 
---- Returns true if an open event has no free places beyond those offered for resale, and can take another offer.
+--- Returns true if an event is open, has no free places other than those offered for resale, and has fewer than
+--- OFFERS_PER_EVENT_MAX offers.
 local function is_event_sold_out(tx, event)
     local free, offered = event.counts.free, #tx:keys(event_prefix(event))
     for _, area in ipairs(event:areas()) do free = free + math.max(area.free, 0) end
@@ -81,7 +82,7 @@ local function cancel_and_keep(tx, order, ticket)
     return amount, math.max(amount, price - (seats and order.price or 0))
 end
 
---- Runs the command `offer-tickets`.
+--- Implements the command `offer-tickets`, which cancels the selected tickets and creates a resale offer for each.
 ---@param tx Tx
 function M.offer(tx, req)
     local order = req.order
@@ -122,7 +123,8 @@ local function refund_seller(tx, key, offer)
     end
 end
 
---- Calls `visit(key, offer)` for at most one offer per ticket of `places`, among the offers that have this `buyer`.
+--- Calls `visit(key, offer)` for the resale offers of the seats or areas in `places`, at most once per ticket. It
+--- visits only offers whose buyer is the order ID `buyer`, or offers without a buyer if `buyer` is nil.
 local function each_offer(tx, places, buyer, visit)
     for _, place in ipairs(places) do
         local left = place.count
@@ -145,7 +147,8 @@ function M.paid(tx, order)
     each_offer(tx, order.seats, order.id, function(key, offer) refund_seller(tx, key, offer) end)
 end
 
---- The hook `booked`. It records the order as the buyer of the oldest offers for its places.
+--- The hook `booked`. If the order's seats are on offer for resale, it records the order as the buyer of the oldest
+--- offer for each ticket.
 ---@param tx Tx
 ---@param order Order
 function M.booked(tx, order)
@@ -157,7 +160,7 @@ function M.booked(tx, order)
     M.paid(tx, order)
 end
 
---- The hooks `cancel` and `reseat`. Seats that a buyer gives up before paying are on offer again.
+--- The hooks `cancel` and `reseat`. If a buyer gives up resold seats before paying, it puts those seats on offer again.
 ---@param tx Tx
 ---@param order Order
 ---@param gone Place[]
@@ -170,7 +173,8 @@ end
 
 -- ---- Ending an offer that found no buyer ----
 
---- Books the ticket for the seller again, and pays for it with the money that was kept. Fails if it is not free.
+--- Books an unsold ticket for the seller again, and pays for it with the seller's money that the venue has kept. Raises
+--- an error if the seat is not free.
 local function return_ticket(tx, key, offer, event)
     local seller = assert(tx:order(offer.order))
     local place = { event = event, type = offer.type, count = 1,
@@ -188,16 +192,17 @@ local function return_ticket(tx, key, offer, event)
     tx:waive(seller, offer.price, order)
 end
 
---- Returns whether someone has the offered ticket and may still pay for it or give it up.
+--- Returns whether another customer holds the offered ticket or has booked it without paying, so that the sale may
+--- still complete or fall through.
 local function is_undecided(offer, event)
     if offer.buyer then return true end
     if offer.standing then return event:area(offer.label) ~= nil and event:area(offer.label).held > 0 end
     return event:seat(offer.label) ~= nil and event:seat(offer.label).status == "held"
 end
 
---- Ends a resale offer whose time is up, by returning the ticket to the seller or, if that is impossible, by refunding
---- them. An offer stays open while it runs or another buyer may still pay, and the response then says when to check it
---- again. This implements the command `check-offer`.
+--- Implements the command `check-offer`, which ends a resale offer whose time is up. It returns the ticket to the
+--- seller or, if that is impossible, refunds the seller. The offer stays open if its time is not up or another buyer
+--- may still pay. In that case, `wait_ms` in the response says when to check again.
 ---@param tx Tx
 ---@return { open: boolean, wait_ms?: integer }
 function M.check(tx, req)

@@ -10,7 +10,7 @@ local function event(day, price, title)
         attributes = { title = title or "Hamlet", start = ("2026-01-%d 19:30"):format(day), price = price } }
 end
 
---- Returns a house, a view of it for the guest ann, and her paid order.
+--- Returns a test venue with the plugin installed, a view of that venue as the guest ann, and the ID of her paid order.
 local function new_house(settings, seats, areas)
     local house = test.house { policy = POLICY, rows = { "A: ...." }, areas = areas,
         events = { ["1"] = event(20), ["2"] = event(21, 2000), ["3"] = event(22, 3000),
@@ -138,7 +138,8 @@ describe("passing a ticket on", function()
 end)
 
 describe("reselling", function()
-    --- Returns a sold-out house, the guest ann and her order. With `areas`, she has standing places.
+    --- Returns a sold-out test venue, its view as the guest ann, and the ID of her order. If `areas` is given, the
+    --- order has standing places.
     local function offered(areas)
         local house, ann, order = new_house(nil, areas and "FLOOR*2", areas)
         ann:refuses(("offer-tickets %s all"):format(order), { code = "DENIED" })

@@ -7,7 +7,8 @@ local M = {}
 
 local CHOICES_MAX = 100
 
---- Returns the time after which buyers can no longer change their tickets for an event. It is 0 if they never can.
+--- Returns the time after which buyers can no longer change their tickets for an event. Returns 0 if the event allows
+--- no changes at all.
 ---@param tx Tx
 ---@param event? Event
 ---@return integer
@@ -16,16 +17,17 @@ function M.deadline(tx, event)
     return event.starts_at - tx.plugin.settings.deadline
 end
 
---- Returns the key of the text that explains why the action is not possible for the whole order, or nil.
+--- If the action is not possible for this order at all, returns the words.lua key of the text that explains why.
+--- Otherwise returns nil.
 local function order_obstacle(tx, order, action)
     if not tx.plugin.settings[action] then return "not_offered" end
     if order.status ~= "booked" then return "not_booked" end
     if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
 end
 
---- Lists the order's places, each with its `value` in a form and an `obstacle`, which is the key of the text that says
---- why it cannot be changed. One used ticket in an area excludes the whole place, because a request cannot tell its
---- tickets apart.
+--- Lists the order's seats and standing places. Each entry has a `value` that identifies it in a form. An entry that
+--- cannot be changed also has an `obstacle`, the words.lua key of the explanation. One used standing ticket blocks all
+--- tickets of its entry, because a request cannot tell them apart.
 local function list_places(tx, order)
     local used, position, list = tickets.used(tx, order), 0, {}
     for i, place in ipairs(order.seats) do
@@ -46,7 +48,8 @@ function M.part_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = count }
 end
 
---- Resolves a buyer's choice, or rejects the request if the terms do not allow it.
+--- Returns the tickets that the buyer has chosen in a form. Rejects the request if the venue's terms do not allow the
+--- action for them.
 ---@param tx Tx
 ---@param order Order
 ---@param action string
@@ -95,7 +98,7 @@ function M.choices(tx, order, action)
     return (all_allowed or action ~= "change") and choices or json.list {}
 end
 
---- Returns the text that states an action's terms above its form.
+--- Returns the text that appears above an action's form and states its deadline and fee.
 ---@param tx Tx
 ---@param order Order
 ---@param action string

@@ -2,7 +2,8 @@
 local crypto = require "usher.crypto"
 local url = require "usher.url"
 
-local API_VERSION = "2025-03-31.basil" -- Every request names it, so the account's default version does not matter.
+-- Every request specifies this version, so the account's default version does not matter.
+local API_VERSION = "2025-03-31.basil"
 local TOLERANCE_SECONDS = 300
 local SESSION_MS = 35 * 60000 -- Stripe requires at least 30 minutes.
 
@@ -26,7 +27,7 @@ end
 
 local function request(...) return (assert(send(...))) end
 
---- Calls `visit` for each object of a list, on all of its pages.
+--- Calls `visit` for each object of the paginated Stripe list at `path`. `filter` has the query parameters.
 local function each(ctx, path, filter, visit)
     filter.limit = 100
     repeat
@@ -120,7 +121,7 @@ local function describe_refund(refund)
         status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund }
 end
 
---- Asks Stripe to make the refund `wanted`, and returns its description.
+--- Creates the refund that `wanted` describes at Stripe, and returns it in the form that usher.payments expects.
 local function refund(ctx, wanted)
     return describe_refund(request(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
         amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },

@@ -39,7 +39,8 @@ local function start(ctx, attempt, checkout)
     return { reference = attempt.payment, url = (checkout.return_url:gsub("/return/(%w+)$", "/checkout/%1")) }
 end
 
---- Returns the status of a pretend payment: the outcome that the buyer chose, or else open or expired.
+--- Returns the status of a pretend payment, which is the outcome that the buyer chose on the checkout page. Until the
+--- buyer chooses, the status is "open", or "expired" after the deadline.
 local function fetch(ctx, attempt)
     local outcome = is_allowed(ctx) and attempt.data.outcome or attempt.expires_at <= now() and "expired" or "open"
     return { status = outcome, amount = attempt.amount, currency = attempt.currency }

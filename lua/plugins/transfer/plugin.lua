@@ -12,7 +12,8 @@ local function creditor_reference(attempt_id)
     return ("RF%02d%s"):format(98 - remainder, body)
 end
 
---- Returns the bank transfer instructions for an attempt, unless the event starts before the payment deadline.
+--- Returns the bank transfer instructions for a payment attempt. Returns nil and a message if the event starts before
+--- the payment deadline.
 local function start(ctx, attempt, checkout)
     if checkout.starts_at and checkout.starts_at < attempt.expires_at then
         return nil, "the event is too soon for a bank transfer; please choose another way to pay"
@@ -22,12 +23,14 @@ local function start(ctx, attempt, checkout)
         reference = reference, amount = attempt.amount, currency = attempt.currency, ["until"] = attempt.expires_at } }
 end
 
---- Reports an attempt as open until its deadline. There is no provider to ask, because staff record the transfers.
+--- Reports a payment attempt as open until its deadline, and as expired afterward. There is no provider to query,
+--- because staff record the transfers.
 local function fetch(_, attempt)
     return { status = attempt.status == "open" and attempt.expires_at > now() and "open" or "expired" }
 end
 
---- Settles the attempt that has the reference on a bank statement. A late transfer still books seats that are free.
+--- Implements `transfer-received`, which settles the payment attempt whose reference appears on a bank statement. A
+--- late transfer still books the seats if they are free.
 local function record_transfer(_, req)
     local attempt, message, code = usher.payment { (req.reference:upper():gsub("%s", "")), provider = "transfer" }
     if not attempt then return nil, message, code end
