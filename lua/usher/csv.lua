@@ -47,7 +47,8 @@ function M.encode(rows, options)
     return (options.bom and BYTE_ORDER_MARK or "") .. table.concat(lines)
 end
 
---- Returns the separator that the first line uses, or nil if it has equally many of two kinds.
+--- Returns the separator (comma, semicolon or tab) that occurs most often in the first line. Returns nil if two
+--- separators are tied.
 local function detect_separator(text)
     local first_line = text:sub(1, 65536):gsub('"[^"]*"', ""):match "[^\r\n]+" or ""
     local best, most, tied = ",", 0, false
@@ -79,7 +80,8 @@ local function split_plain(line, separator)
     return cells
 end
 
---- Reads the row at position `at`. Returns its cells and the position of the next row, or nil and a column number.
+--- Reads the row at position `at`. Returns its cells and the position of the next row. If a cell's quotes are
+--- malformed, returns nil and that cell's column number.
 local function read_row(text, at, separator)
     local line, stop, next_row = text:match("^([^\r\n\"']*)()\r?\n?()", at)
     if next_row > stop or stop > #text then return split_plain(line, separator), next_row end

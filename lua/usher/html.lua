@@ -79,8 +79,8 @@ function states.tag(position, text, at)
     return after
 end
 
---- Scans to the end of a quoted attribute value and returns the next offset. If it does not end here, records its text
---- so far.
+--- Scans to the end of a quoted attribute value and returns the next offset. If the value does not end within `text`,
+--- it appends the rest of the text to position.prefix and returns nil.
 function states.attribute(position, text, at)
     local after = text:match(position.quote .. "()", at)
     if after then position.state = "tag" else position.prefix = position.prefix .. text:sub(at) end
@@ -94,8 +94,8 @@ function states.code(position, text, at)
     return after
 end
 
---- Returns how a value at this position must be treated: as "text", an "attribute", or a "url" whose scheme it could
---- set. Returns nil if no value is safe there.
+--- Returns the context in which a template value would be inserted at the parser state `position`: "text", "attribute",
+--- or "url" if the value could set a URL's scheme. Returns nil if no value is safe there.
 local function value_context(position)
     if position.state == "text" then return "text" end
     local name = position.attribute
@@ -150,7 +150,8 @@ end
 
 -- ---- Rendering ----
 
---- Looks up a dotted name. Its first part comes from the innermost of the `scopes` that has it.
+--- Looks up a dotted name such as "order.price". The first part of the name is taken from the innermost scope that
+--- defines it.
 local function look_up(scopes, name)
     if name == "." then return scopes[#scopes] end
     local first, value = name:match "^[^.]*", nil

@@ -92,7 +92,7 @@ local M = {}
 local COMMANDS = { "confirm", "event", "expire-payment", "ledger", "order", "payment", "payments", "set-payment",
     "settle", "start-payment" }
 
---- Returns one list with the items of all arguments, each of which is a list or false.
+--- Concatenates its arguments into one new list. Each argument is a list, or false for an empty list.
 local function concatenated(...)
     local all = {}
     for _, list in ipairs { ... } do table.move(list or {}, 1, #(list or {}), #all + 1, all) end
@@ -106,7 +106,7 @@ local function reject_unpaid_guest(tx, order)
     end
 end
 
---- Returns the payment method as the shop offers it.
+--- Returns the payment method's label for the shop, and whether guests may pay at the door instead.
 local function describe_method(tx)
     return { label = tx.plugin.settings.label, at_door = tx.plugin.settings.pay_at_door }
 end

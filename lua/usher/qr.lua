@@ -8,7 +8,7 @@ local M = {}
 
 local TEXT_BYTES_MAX, SCALE_MAX = 2331, 16
 
---- Raises an error at the caller's caller unless a QR code can hold the text.
+--- Raises an error unless a QR code can hold the text. The error points at the line that called qr.svg or qr.png.
 local function check_text(text)
     if type(text) ~= "string" or #text < 1 or #text > TEXT_BYTES_MAX then
         error(("a QR code holds a string of 1 to %d bytes"):format(TEXT_BYTES_MAX), 3)

@@ -48,7 +48,8 @@ local function current_minute(tx, event, spec)
     return { since = tx.now - over % MINUTE_MS, left = spec.rate }
 end
 
--- Admits customers from the front of the queue, at most `rate` per minute.
+-- Admits customers from the front of the queue, at most `spec.rate` per minute. An admitted customer may buy tickets
+-- for `spec.window` milliseconds.
 local function advance(tx, event, spec)
     if tx.now < spec.opens(event) then return end
     local now = current_minute(tx, event, spec)
@@ -85,8 +86,8 @@ local function status_response(tx, event, customer, spec)
     return out
 end
 
---- Adds a customer to an event's queue unless they are in it, and returns their status. Those who join before it opens
---- get a random position.
+--- Adds a customer to an event's queue unless they are already in it, and returns their status. Customers who join
+--- before the queue opens get a random position.
 local function join(tx, req, spec)
     advance(tx, req.event, spec)
     local entry = tx:get(customer_key(req.event, req.customer))

@@ -1,4 +1,5 @@
---- The routes of a provider's plugin: those that the shop calls, the buyer's return, and the webhook.
+--- The HTTP routes of a payment plugin: the routes that the shop calls, the route that buyers return to after the
+--- checkout, and the provider's webhook.
 local sync = require "usher.payments.sync"
 local url = require "usher.url"
 
@@ -6,7 +7,7 @@ local M = {}
 
 local ORDERS_MAX = 50
 local GUEST_ATTEMPTS_MAX = 6 -- Each attempt prolongs the hold, so this bounds how long a guest can block seats.
-local OUTAGE_ATTEMPTS = 1000 -- These last about a week.
+local OUTAGE_ATTEMPTS = 1000 -- The most retries of the job `outage`. Together they last about a week.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
 
@@ -15,15 +16,15 @@ local function problem(code, detail)
     return { status = HTTP_STATUSES[code] or 503, body = { code = code, detail = detail } }
 end
 
---- Logs why the provider could not be used, and returns the response for the buyer. The job `outage` fails until the
---- provider responds again, so `doctor` on every node reports the outage.
+--- Logs why the provider could not be used, and returns the error response for the buyer. It also adds the job
+--- `outage`, which keeps failing until the provider responds again, so that `doctor` on every node reports the outage.
 local function provider_unavailable(provider, ctx, why)
     ctx.log.warn("the provider is unavailable: " .. tostring(why))
     if provider.ping then pcall(ctx.enqueue, ctx, "outage", nil, { key = "outage", attempts = OUTAGE_ATTEMPTS }) end
     return problem("NOTREADY", "the payment provider is not available right now; please try again in a few minutes")
 end
 
---- Returns what a guest may see of an attempt.
+--- Returns the fields of a payment attempt that a guest may see.
 local function guest_view(attempt)
     local orders, details = json.list(), attempt.status == "open" and attempt.data or {}
     for i, part in ipairs(attempt.parts) do orders[i] = part.order end
@@ -46,7 +47,8 @@ local function attempt_in_path(ctx, req)
     return nil, lookup_failed(message, code)
 end
 
---- Returns the attempt in the path if it is for the guest's own order, or else nil and an error response.
+--- Returns the payment attempt whose ID is in the URL path, if it is for the guest's own order. Otherwise returns nil
+--- and an error response.
 local function guests_attempt(ctx, req)
     local attempt, rejection = attempt_in_path(ctx, req)
     if not attempt then return nil, rejection end
@@ -105,8 +107,9 @@ local function checkout_details(ctx, req, attempt, orders)
     return details
 end
 
---- Creates the provider's checkout for a new attempt, and returns the response. If that fails, it ends the attempt, so
---- that the buyer can try again at once. An attempt that an outage prevented does not count toward any limit.
+--- Creates the provider's checkout for a new payment attempt, and returns the response. If the checkout cannot be
+--- created, it closes the attempt, so that the buyer can try again at once. If the provider was unreachable, the
+--- attempt is discarded and does not count toward any limit.
 local function create_checkout(provider, ctx, attempt, details)
     local reached, started, refusal = pcall(provider.start, ctx, attempt, details)
     if not (reached and started) then
@@ -147,8 +150,8 @@ local function show_status(_, ctx, req)
     return attempt and { body = guest_view(attempt) } or rejection
 end
 
---- Handles a guest's request to abandon a payment attempt. It ends the attempt unless the provider reports it as paid.
---- If the provider cannot close the checkout, the polling job keeps watching it.
+--- Handles a guest's request to abandon a payment attempt. It closes the attempt unless the provider reports that it
+--- was paid. If the provider cannot close the checkout, the polling job keeps watching for a payment.
 local function cancel(provider, ctx, req)
     local attempt, rejection = guests_attempt(ctx, req)
     if not attempt then return rejection end
@@ -158,7 +161,8 @@ local function cancel(provider, ctx, req)
     return { body = guest_view(assert(ctx.usher.expire_payment { attempt.payment, failed = true })) }
 end
 
---- Sends the buyer back to the shop. If the provider cannot be reached, the shop shows that it is still waiting.
+--- Handles the buyer's return from the provider's checkout: updates the payment attempt and redirects to the shop. If
+--- the provider cannot be reached, the shop shows the payment as still pending.
 local function buyer_returns(provider, ctx, req)
     local attempt, rejection = attempt_in_path(ctx, req)
     if rejection and rejection.status ~= 404 then

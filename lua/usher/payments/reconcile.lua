@@ -31,7 +31,8 @@ local function returned_at_provider(provider, ctx, payment)
     return returned
 end
 
---- Returns the kind of difference between a payment at the provider and in the ledger, and the two values.
+--- Compares a payment at the provider, of which `returned` was paid back, with its totals in the ledger (`recorded`, or
+--- nil). Returns the kind of difference, the provider's amount and the ledger's amount, or nil if the two agree.
 local function compare(payment, returned, recorded)
     if not recorded and returned >= payment.amount then return nil end -- Staff have refunded an unmatched payment.
     if not recorded then return "not in the ledger", payment.amount, 0 end
@@ -40,7 +41,7 @@ local function compare(payment, returned, recorded)
     if recorded.returned ~= returned then return "different refunds", returned, recorded.returned end
 end
 
---- Returns the attempt that these arguments of `payment` select, or nil if there is none.
+--- Runs the command `payment` with these arguments, and returns the payment attempt, or nil if it does not exist.
 local function find_attempt(ctx, arguments)
     local attempt, message, code = ctx.usher.payment(arguments)
     assert(attempt or code == "NOTFOUND", message)
@@ -74,7 +75,7 @@ local function differences(provider, ctx, from, to)
     return rows, compared
 end
 
---- Returns the node command with which `reconcile` checks this provider.
+--- Returns the node command NAME-reconcile, which `reconcile` calls to compare the ledger with this provider's records.
 ---@param provider PaymentProvider
 function M.command(provider)
     return {

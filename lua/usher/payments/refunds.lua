@@ -1,24 +1,26 @@
---- Carries out the refunds that the ledger owes, and records the refunds and chargebacks that began at the provider.
+--- Carries out the refunds that the ledger records as due, and records the refunds and chargebacks that were started at
+--- the provider.
 local deny = require("engine.policy").deny
 
 local M = {}
 
 local REFUND_ATTEMPTS = 1000 -- A refund is retried for about a week before its job is dead.
---- Some providers repeat a failure for an idempotency key, so the key changes after this many failures. By then,
---- minutes have passed since the last request, and the list of refunds shows whether it took effect.
+--- Some providers keep returning a failed response for the same idempotency key, so the key changes after this many
+--- failures. By then, minutes have passed since the last request, and the provider's list of refunds shows whether that
+--- request took effect.
 local ATTEMPTS_PER_KEY = 20
 
---- Returns the provider's ID of a payment, which is the first word of its reference in the ledger. Further words mark a
---- payment that restores a reversed chargeback.
+--- Returns the provider's ID of a payment, which is the first word of the payment's reference in the ledger. The
+--- reference has further words only if the entry records a reversed chargeback or a bounced refund.
 ---@param ledger_reference? string
 ---@return string?
 function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
 
 -- ---- Recording money that went back ----
 
---- Returns one record for each order that has a share of a payment, starting with `orders` and following splits. A
---- record has the `order`, the payment's ledger `entry`, the amount `left` to refund, and the amounts already refunded
---- (`returned`) by reference.
+--- Returns one record for each order that has a share of a payment. It starts with `orders`, and follows transfers to
+--- the orders that were split off from them. A record has the `order`, the payment's ledger `entry`, the amount `left`
+--- to refund, and the amounts already refunded (`returned`) by reference.
 local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
     for _, order in ipairs(orders) do -- The list grows while it is read.
@@ -44,7 +46,8 @@ local function holders_of(tx, method, payment_reference, orders)
     return holders
 end
 
---- Records the part of a refund or chargeback that the ledger lacks. Returns the amount that it could not record.
+--- Records the part of a refund or chargeback that the ledger does not have yet, spread over the orders in `holders`
+--- (see holders_of). Returns the amount that it could not record.
 local function record_return(tx, holders, req)
     local missing = req.amount
     for _, holder in ipairs(holders) do missing = missing - (holder.returned[req.reference] or 0) end
@@ -59,7 +62,8 @@ local function record_return(tx, holders, req)
     return missing
 end
 
---- Records a reversed chargeback or a bounced refund as a new payment, for each order that it was recorded for.
+--- Records a reversed chargeback or a bounced refund as a new payment. Each order in `holders` gets back the amount
+--- that was recorded for it as refunded. Returns 0, because no amount is left unrecorded.
 local function record_reversal(tx, holders, method, req)
     for _, holder in ipairs(holders) do
         if holder.returned[req.reference] then
@@ -106,7 +110,8 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records one refund or chargeback of a payment that was for these orders, or its reversal.
+--- Records the refund or chargeback `one` in the ledger, or its reversal if its status is "failed". `payment` is the
+--- provider's ID of the original payment, and `orders` lists the orders that it paid for.
 ---@param one ProviderReturn
 local function record(ctx, orders, payment, one)
     local arguments = { payment = payment, reference = one.reference, amount = one.amount,
@@ -118,7 +123,8 @@ local function record(ctx, orders, payment, one)
 end
 
 --- Records the chargebacks of a paid attempt, the refunds that staff made in the provider's dashboard, and the refunds
---- that have bounced. The order keeps its seats and gets a balance, which the door shows.
+--- that have bounced. After a chargeback or such a refund, the order keeps its seats but has an unpaid balance, which
+--- door staff see at check-in.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 ---@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.
@@ -128,7 +134,8 @@ function M.record_external(provider, ctx, attempt, returns)
     for _, one in ipairs(returns or M.returns_of(provider, ctx, payment)) do
         if attempt.status == "unmatched" then
             returned = returned + (one.status == "made" and one.amount or 0)
-        elseif one.status == "failed" or one.status == "made" and not one.key then -- A job records its own refund.
+        -- Refunds with a `key` were started by a refund job, which records them itself.
+        elseif one.status == "failed" or one.status == "made" and not one.key then
             record(ctx, orders, payment, one)
         end
     end
@@ -137,8 +144,9 @@ end
 
 -- ---- Refunds that Usher owes ----
 
---- Returns the `refund` hook, which adds a job for each refund that is owed for a payment of this provider. The
---- refund's key comes from the ledger entry, because a job gets a new ID each time that it repeats.
+--- Returns the `refund` hook, which adds a job for each refund that becomes due on a payment made with this provider.
+--- The refund's key is derived from the ledger entry and not from the job's ID, because a job gets a new ID each time
+--- it repeats.
 ---@param provider PaymentProvider
 function M.hook(provider)
     return function(tx, _, entry)
@@ -149,7 +157,8 @@ function M.hook(provider)
     end
 end
 
---- Returns how much of one payment an order is still owed, according to the order's ledger entries.
+--- Returns the amount that must still be refunded to the buyer from one payment. `entries` are the order's ledger
+--- entries, and `payment` is the number of that payment's entry.
 local function owed_of_payment(entries, payment)
     local owed, owed_before = 0, 0
     for _, entry in ipairs(entries) do
@@ -159,8 +168,8 @@ local function owed_of_payment(entries, payment)
     return owed
 end
 
---- Returns how much of the refund `owed` is still due. It first records `returns`, the payment's refunds and
---- chargebacks at the provider, in the ledger.
+--- Returns the amount that must still be refunded for `owed`, the data of a refund job. It first records `returns`, the
+--- payment's refunds and chargebacks at the provider, in the ledger.
 local function still_owed(provider, ctx, owed, returns)
     if #returns > 0 then
         local attempt, message, code = ctx.usher.payment { owed.reference, provider = ctx.name }
@@ -170,9 +179,9 @@ local function still_owed(provider, ctx, owed, returns)
     return math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
 end
 
---- Returns the refund that this job has started at the provider, starting it first if necessary, or nil if nothing is
---- owed any more. If a refund by staff is pending, or one of Usher's has failed, it returns that refund instead of
---- starting another.
+--- Returns this job's refund at the provider, and starts the refund if it does not exist yet. Returns nil if nothing
+--- needs to be refunded any more. If a refund by staff is pending, or an earlier refund by Usher has failed, it returns
+--- that refund instead of starting another.
 local function find_or_start_refund(provider, ctx, job)
     local owed, obstacle = job.data, nil
     local returns = provider.refunds(ctx, owed.reference)
@@ -189,7 +198,8 @@ local function find_or_start_refund(provider, ctx, job)
         key = owed.key, idempotency_key = ("%s-%d"):format(owed.key, job.attempt // ATTEMPTS_PER_KEY) })
 end
 
---- Returns the handler of the job that makes one refund. The ledger owes it until the provider has confirmed it.
+--- Returns the handler of the job that makes one refund. The ledger shows the refund as owed until the provider
+--- confirms it.
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)

@@ -1,13 +1,18 @@
---- Brings a payment attempt up to date with its provider. The webhook, the buyer's return and the polling job all do
---- this in the same way, so their order does not matter, and none of them is trusted for the outcome.
+--- Updates a payment attempt from its provider. The webhook, the buyer's return from the checkout and the polling job
+--- all fetch the status in the same way. Their order therefore does not matter, and the outcome never comes from an
+--- incoming request.
 local refunds = require "usher.payments.refunds"
 
 local M = {}
 
-local EXTENSION_MS_MIN = 60000 -- A smaller difference between the two expiry times is only a clock offset.
-local ATTEMPT_MS_MAX = 29 * 86400000 -- This stays below the limit of `set-payment`.
+-- An attempt is extended only by more than this. A smaller difference from the provider's expiry time is treated as
+-- clock skew.
+local EXTENSION_MS_MIN = 60000
+-- The longest duration of an attempt, which is below the 30 days that `set-payment` allows.
+local ATTEMPT_MS_MAX = 29 * 86400000
 
---- Makes an open attempt last until the time at which the provider's checkout ends, if that is later.
+--- Extends an open payment attempt to `expires_at`, the time at which the provider's checkout ends, if that time is
+--- later than the attempt's own expiry.
 ---@param attempt table A response of `payment`.
 ---@param expires_at? integer
 function M.follow_expiry(ctx, attempt, expires_at)
@@ -17,7 +22,8 @@ function M.follow_expiry(ctx, attempt, expires_at)
     end
 end
 
---- Settles an attempt with the payment that the provider reports, and logs an outcome that staff should know about.
+--- Settles a payment attempt with the payment that the provider reports, and returns the updated attempt. It logs a
+--- warning if the resulting status is not "paid".
 local function settle(ctx, attempt, payment)
     -- The webhook for an early refund may have been ignored, because the payment's ID was not known yet.
     if payment.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
@@ -36,7 +42,7 @@ end
 ---@return boolean is_final False while money can still arrive.
 function M.attempt(provider, ctx, attempt)
     if attempt.received then return attempt, true end
-    -- Without a reference the buyer never got the checkout's address, so it cannot be paid.
+    -- An attempt without a reference cannot be paid, because the buyer never received the checkout's URL.
     local unstarted = { status = attempt.expires_at > ctx.now() and attempt.status == "open" and "open" or "expired" }
     local state = attempt.reference and provider.fetch(ctx, attempt) or unstarted
     if state.status == "paid" then return settle(ctx, attempt, state), true end
@@ -48,7 +54,8 @@ function M.attempt(provider, ctx, attempt)
     return assert(ctx.usher.expire_payment { attempt.payment, failed = state.status == "failed" }), true
 end
 
---- Like `attempt`, but also records the refunds and chargebacks of an attempt that has been paid.
+--- Updates a payment attempt like M.attempt. If the attempt was already paid, it also records the payment's refunds and
+--- chargebacks.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 function M.attempt_and_returns(provider, ctx, attempt)
@@ -57,7 +64,7 @@ function M.attempt_and_returns(provider, ctx, attempt)
     if was_paid then refunds.record_external(provider, ctx, attempt) end
 end
 
---- Starts polling an attempt, unless a job already does.
+--- Adds a job that polls the provider about a payment attempt, unless such a job already exists.
 ---@param id string The attempt's ID.
 function M.start_polling(ctx, id) ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll }) end
 
@@ -78,7 +85,8 @@ function M.job(provider)
     end
 end
 
---- Starts polling every open attempt. This covers a node that stopped between starting an attempt and adding its job.
+--- Starts polling every open payment attempt. This is needed if a node stopped after it started an attempt but before
+--- it added the polling job.
 function M.poll_all_open(ctx)
     for attempt in ctx.usher.each("payments", { open = ctx.name }) do M.start_polling(ctx, attempt.payment) end
 end

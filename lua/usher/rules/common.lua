@@ -98,20 +98,21 @@ end
 
 M.misuse = misuse
 
---- The verbs for rules about the composition of a party. They include `confirm`, because a hold may have released seats
---- since it was created, and rules never evaluate a release.
+--- The request verbs that rules about a party's size or makeup evaluate. The list includes `confirm`, because the
+--- customer may have released seats since the hold was created, and rules never evaluate a release.
 M.PARTY = { "take", "reseat", "confirm" }
 
 --- The verbs for per-customer limits. They include `give`, because a transferred order counts for its new customer.
 M.GETS = { "take", "reseat", "give" }
 
---- Returns whether the request's order already belongs to the customer, and so is included in the customer's counts.
+--- Returns whether the order that the request `ask` changes already belongs to the customer. If so, the customer's seat
+--- counts already include that order.
 ---@param ask Ask
 ---@return boolean
 function M.has_order(ask) return ask.order ~= nil and ask.verb ~= "take" and ask.verb ~= "give" end
 
---- Returns the hint for a party that breaks a composition rule. At `confirm`, the hint first tells the customer to
---- release the hold.
+--- Returns the hint for a request that breaks a rule about a party's size or makeup. For `confirm`, the hint first
+--- tells the customer to release the hold.
 ---@param ask Ask
 ---@param text string The hint for a new order or a move.
 ---@return string
@@ -121,7 +122,7 @@ end
 
 -- ---- Places -----------------------------------------------------------------------
 
---- Counts the places that belong to `event`. Each standing place counts as one.
+--- Counts the seats and standing places in `places` that belong to `event`, one for each person.
 ---@param places Place[]
 ---@param event Event
 ---@return integer
@@ -134,8 +135,9 @@ function M.heads(places, event)
     return n
 end
 
---- Returns whether the request is a move that does not increase the order's places at the event. Such a move is allowed
---- even if the customer is over a limit, which can happen through an exempt role or an earlier policy.
+--- Returns whether the request `ask` is a move that does not increase the order's number of places at the event. Such a
+--- move is allowed even if the customer is over a limit, which can happen through an exempt role or an earlier policy.
+--- `ask.gains` lists the places that the order gets, and `ask.leaves` those that it gives up.
 ---@param ask Ask
 ---@param count? fun(places: Place[], event: Event): integer Counts places for the limit. The default is M.heads.
 ---@return boolean
@@ -144,7 +146,8 @@ function M.adds_nothing(ask, count)
     return ask.verb == "reseat" and count(ask.gains, ask.event) <= count(ask.leaves, ask.event)
 end
 
---- Returns whether the request is a move that keeps the order's number of places at the event unchanged.
+--- Returns whether the request `ask` is a move in which the order gets (`ask.gains`) as many places at the event as it
+--- gives up (`ask.leaves`).
 ---@param ask Ask
 ---@return boolean
 function M.keeps_size(ask)
@@ -189,13 +192,14 @@ function M.time(value)
     return seconds and seconds * 1000 + (ms or 0) or nil
 end
 
---- Rejects the request because a time zone cannot be loaded. Using UTC instead would move the sale by hours.
+--- Rejects the request because the event's time zone cannot be loaded. Falling back to UTC would shift the sale's start
+--- or end by hours.
 local function deny_zone(event, message)
     policy.deny { code = "CONFLICT", message = ("event %s: %s"):format(event.id, message) }
 end
 
---- Returns when the event starts, from its attribute `start`. A local time is in the zone that the attribute `zone`
---- names, or in UTC if the event has no such attribute or there is no such zone.
+--- Returns when the event starts, from its attribute `start`. A local time is read in the time zone that the attribute
+--- `zone` names. UTC is used if that attribute is missing or names an unknown zone.
 ---@param event Event
 ---@return integer ms
 function M.start_of(event)
@@ -215,7 +219,7 @@ function M.start_of(event)
     return start_ms
 end
 
---- Returns the same time of day as the event's start, a number of calendar days later in the event's zone.
+--- Returns the time that is `days` calendar days after the event's start, at the same local time of day.
 local function days_from_start(event, days)
     local start, zone = M.start_of(event), event.time_zone
     if not zone then

@@ -18,7 +18,8 @@ local function each_order(tx, ask, since, visit)
     until #page < PAGE
 end
 
--- Returns the places that the request would hold: the new ones for a take, or all of them for an extension.
+-- Returns the places that the request `ask` would hold: the newly added ones (`ask.gains`) for a new hold, or all of
+-- the order's places for an extension.
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
 --- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of
@@ -40,8 +41,9 @@ local function ended_holds(tx, ask, since)
     return out
 end
 
---- Returns when the customer's current streak of holds on a seat began. A streak is broken by a gap of at least
---- `cooldown`. Returns nil if the last hold ended at least that long ago.
+--- Returns when the customer's current streak of holds on a seat began. `list` has the seat's ended holds, most recent
+--- first. A gap of at least `cooldown` breaks a streak. Returns nil if the last hold ended at least `cooldown` before
+--- `now`.
 local function since(list, now, cooldown)
     local first
     for _, hold in ipairs(list) do

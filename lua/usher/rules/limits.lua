@@ -117,7 +117,8 @@ function M.occupancy(spec)
     }
 end
 
--- Returns whether any place has one of the ticket types. Most requests have none, so this is the quota's fast path.
+-- Returns whether any place has one of the ticket types. Most requests have none of them, so the `quota` rule checks
+-- this first.
 local function has_any_type(places, types)
     for i = 1, #places do
         if types[places[i].type] then return true end
@@ -206,7 +207,7 @@ end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.
 local function reject_exempt(roles)
-    if type(roles) == "table" then -- A number would be the percentage for an area named "exempt".
+    if type(roles) == "table" then -- If `exempt` is a number, it is the percentage for an area with that name.
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end
@@ -230,8 +231,8 @@ local function areas_by_category(event)
     return out
 end
 
--- Returns the net number of places that the request adds to each area, as a list of { area =, count = }. A numbered
--- seat counts toward the area of[category], if there is one.
+-- Returns the net number of places that the request `ask` adds to each standing area, as a list of { area =, count = }.
+-- `of` maps categories to areas. A numbered seat counts toward the area of its category, if `of` has one.
 local function added_per_area(ask, of)
     local list, known = {}, {}
     local function add(places, sign)

@@ -102,7 +102,8 @@ local function check_channels(list)
     if fault then common.misuse(3, "channels%s", fault) end
 end
 
---- Returns true if the request `ask` has one of a sales channel's access codes, or its user has one of its roles.
+--- Returns true if the request `ask` has one of a sales channel's access codes, or the request's user has one of the
+--- channel's roles.
 local function has_access(channel, ask)
     for _, key in ipairs(channel.keys or {}) do
         if code_data.has(ask, key) then return true end
@@ -149,7 +150,8 @@ function M.channels(list)
     check_channels(list)
     local channels, exempt = {}, common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
-    -- Returns whether the request may take the seat or area. `has(channel, place)` tests whether a channel contains it.
+    -- Returns whether the request may take the seat or area `place`. `has(channel, place)` tests whether a channel
+    -- contains that place.
     local function open(tx, ask, place, has)
         local kept = false
         for _, channel in ipairs(channels) do
@@ -249,7 +251,9 @@ function M.section_order(spec)
         end
         return open
     end
-    local key = {} -- A unique key for caching the open sections in the ask, so that they are computed once per request.
+    -- A unique key for caching the open sections in the request table `ask`, so that they are computed once per
+    -- request.
+    local key = {}
     return rule {
         name = "section_order", exempt = given.exempt,
         message = "SEAT is in a section that is not open yet", hint = "choose seats in an open section",

@@ -1,4 +1,5 @@
---- The rules `window` and `online`, which limit when seats are on sale and whom a rule binds.
+--- The rule `window`, which limits when seats are on sale, and the wrapper `online`, which exempts the box office from
+--- a rule.
 local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
@@ -34,7 +35,8 @@ local function parse_codes(codes)
     return out
 end
 
---- Returns when a window with the parsed parameters `given` and `codes` allows a sale at an event.
+--- Returns when the general sale and the presale of a `window` rule start and end for an event. `given` and `codes` are
+--- the rule's parsed parameters.
 ---@return SalePeriod
 local function period_of(given, codes, event)
     local from, to = given.from and given.from(event), given.to and given.to(event)

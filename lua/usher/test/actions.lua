@@ -1,6 +1,6 @@
---- The actions of the random customers in usher.test.customers. Each action returns a command as a list of arguments,
---- or nil if it is not possible at the moment. Actions use only what real customers know: the seat map and their
---- orders.
+--- The actions of the random customers in usher.test.customers. Each action receives the simulated customers as
+--- `crowd`, and returns a command as a list of arguments, or nil if the action is not possible at the moment. Actions
+--- use only what real customers know: the seat map and their own orders.
 local M = {}
 
 -- ---- Places -----------------------------------------------------------------------------
@@ -91,14 +91,16 @@ local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
 
--- Returns the command argument for a place of an order. `count` applies only to standing places.
+-- Returns the command argument for one of an order's seats or standing places, with the ticket type `kind` if given.
+-- `count` applies only to standing places.
 local function order_place_argument(crowd, place, count, kind)
     local word = place_argument(crowd, place.event, place.seat)
     if in_area(crowd, place) then word = ("%s*%d"):format(word, count) end
     return kind and word .. "=" .. kind or word
 end
 
--- Picks an earlier order and returns its reference and its places. Returns nil if there is none or it has no places.
+-- Picks an earlier order and returns its reference, such as "$17", and its places. Returns nil if there is no earlier
+-- order or the chosen one has no places.
 local function pick_order(crowd)
     local ref = crowd:order()
     local order = ref and crowd.house:order(ref:sub(2))
@@ -106,7 +108,8 @@ local function pick_order(crowd)
     return ref, order.seats
 end
 
--- Picks a place of an earlier order. Returns the order's reference, the place, and a random count up to its size.
+-- Picks one seat or group of standing places of an earlier order. Returns the order's reference, that item, and a
+-- random count from 1 to the item's number of places.
 ---@return string? reference
 ---@return any place
 ---@return any count
@@ -205,7 +208,8 @@ local function move(crowd)
         place_argument(crowd, event.id, to.label) })
 end
 
--- Moves a place to any event's seat or area, so that moves between areas, seats and events are all covered.
+-- Generates a `move` command to a random seat or area of any event, so that moves between areas, seats and events are
+-- all covered.
 local function move_far(crowd)
     local ref, place, count = pick_place(crowd)
     if not ref then return nil end

@@ -184,7 +184,8 @@ end
 local OPTIONS = { policy = true, plugins = true, kv = true, rows = true, areas = true, charts = true, events = true,
     orders = true, now = true, seed = true, user = true, feature_level = true }
 
---- Resets the house to a new store that is filled from its options. The property runner calls this before each run.
+--- Resets the test fixture to a new store that is filled from the fixture's options. The property runner calls this
+--- before each run.
 function M.fill(self)
     local options = self.options
     self.store = core.store(options.feature_level)
@@ -266,7 +267,8 @@ end
 
 -- ---- Commands -------------------------------------------------------------------------------
 
---- Replaces `$name` with an order ID: the order that House:play named so, or else the last order of that customer.
+--- Replaces the argument `$name` with the ID of the order that has this name in a House:play script, or else with the
+--- ID of the customer `name`'s last order. Other arguments are returned unchanged.
 local function expand(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
@@ -289,7 +291,8 @@ function House:raw(line, user, vm)
     return ok, a, b, c, d, unknown -- `unknown` is true if there is no such command, which is a bug in the test.
 end
 
---- Returns the ID of the order that a command created, given the two IDs in its result. For `split` it is the second.
+--- Returns the ID of the order that the command `verb` created, or nil. `one` and `two` are the order IDs in the
+--- command's result. For `split`, the new order is the second one.
 ---@param verb string
 ---@param one string|nil
 ---@param two string|nil

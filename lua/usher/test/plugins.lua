@@ -8,14 +8,15 @@ local json = core.json
 ---@class (partial) House
 local House = {}
 
---- Returns the files of the plugin in a folder, which is looked up next to the spec first, or nil if there is none.
+--- Returns the files of the plugin in the folder `path`, by name, or nil if the folder has no plugin. A relative path
+--- is looked up next to the spec first.
 local function read_folder(path)
     local _, spec = words.caller()
     local near = spec and path:sub(1, 1) ~= "/" and (spec:match "^(.*)/[^/]*$" or ".") .. "/" .. path
     local bundle = near and core.plugin_bundle(near) or core.plugin_bundle(path)
     if not bundle then return nil end
     local files, at = {}, 1
-    local function next_text() -- Each text follows its length as a varint.
+    local function next_text() -- Reads the bundle's next string, which is prefixed with its length as a varint.
         local length, shift = 0, 0
         repeat
             local byte = bundle:byte(at)

@@ -1,9 +1,10 @@
 --- Property testing for policies. Random customers send commands while a property is checked. A sequence that violates
 --- the property is shrunk to a few steps and printed as a script that reproduces it.
 ---
---- A test consists of many runs. Each run starts with a new house, and ends when the house is almost full or after
---- `length` steps. The function `holds` is called after every successful step. Two more conditions are always checked:
---- no response is INTERNAL (a bug in the policy), and the store's invariants hold at the end of each run.
+--- A test consists of many runs. Each run starts with a new test fixture (a house), and ends when almost all seats are
+--- taken or after `length` steps. The function `holds` is called after every successful step. Two more conditions are
+--- always checked: no response is INTERNAL (a bug in the policy), and the store's invariants hold at the end of each
+--- run.
 local customers = require "usher.test.customers"
 local house_of = require "usher.test.house"
 local words = require "usher.test.words"
@@ -16,7 +17,7 @@ local M = { run_with = {} }
 local KEYS = { holds = true, steps = true, customers = true, length = true, party = true, types = true,
     actions = true, name = true, codes = true, roles = true }
 
--- Calls `holds`. Returns the reason if the property is violated, and nil otherwise.
+-- Calls the test's property function `holds`. Returns the reason if the property is violated, and nil otherwise.
 local function check_property(holds, house, step)
     local function judge(ok, ...)
         if not ok then return tostring((...)) end
@@ -31,8 +32,9 @@ end
 -- After these commands, the rules have not necessarily evaluated the order's remaining seats together.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
--- Runs one step, records its order under the step's number, and returns the step as `holds` receives it. Returns nil if
--- the command was rejected, and also a message if that rejection must fail the test.
+-- Runs one step, and records the resulting order under the step's number. Returns the step in the form that the
+-- property function `holds` receives. If the command was rejected, it returns nil, followed by a message if that
+-- rejection must fail the test.
 local function play_step(house, step)
     local done = { line = step.line, user = step.user, judged = {} }
     if step.line[1] == "pass" then
@@ -52,8 +54,8 @@ local function play_step(house, step)
     return done
 end
 
--- Resets the house and runs the steps. Returns the reason if the property is violated. The optional callback `seen`
--- receives each step that has an order, and the order's ID.
+-- Resets the test fixture and runs the steps. Returns the reason if the property `holds` is violated. The optional
+-- callback `seen` receives each step that has an order, and the order's ID.
 local function replay(house, steps, holds, seen)
     house_of.fill(house)
     for _, step in ipairs(steps) do
@@ -69,7 +71,8 @@ end
 
 -- ---- Shrinking ---------------------------------------------------------------------------------
 
--- Removes ever smaller chunks of steps, keeping each removal after which `breaks` still returns true.
+-- Shrinks a failing test by removing ever smaller chunks of steps. `breaks(steps)` returns whether the steps still
+-- violate the property, and a removal is kept only if they do.
 local function drop_steps(steps, breaks)
     local size = #steps // 2
     while size >= 1 do
@@ -92,7 +95,8 @@ end
 
 local function with_line(step, line) return { number = step.number, line = line, user = step.user } end
 
--- Removes seats and options from each command, keeping each removal after which `breaks` still returns true.
+-- Shrinks a failing test by removing seats and options from each command. A removal is kept only if `breaks(steps)`
+-- reports that the steps still violate the property.
 local function drop_arguments(steps, breaks)
     for i, step in ipairs(steps) do
         local k = #step.line
@@ -134,8 +138,8 @@ local function replace_best(house, steps, holds, breaks)
     return steps
 end
 
---- Reduces a failing list of steps to a shorter one that still violates the property `holds`. `budget` limits the
---- replays.
+--- Reduces a failing list of steps to a shorter one that still violates the property `holds`. `budget` is the maximum
+--- number of replays.
 local function shrink(house, steps, holds, budget)
     local function breaks(candidate)
         if budget == 0 then return false end
@@ -156,7 +160,7 @@ end
 
 local function name_of(index) return index <= 26 and string.char(96 + index) or "o" .. index end
 
---- Formats a user's access level and roles as the "as ..." suffix of a script line.
+--- Formats a user's access level and roles as an "as ..." line of a House:play script.
 local function user_text(user)
     return ("    as %s %s"):format(user.access, table.concat(user.roles or {}, " ")):gsub("%s+$", "")
 end
@@ -221,8 +225,9 @@ local function almost_full(house)
     return all > 0 and free * 20 <= all
 end
 
--- Runs random steps on a new house until it is full or the step limit is reached. If the property is violated, returns
--- the reason and the steps.
+-- Runs random steps on a reset test fixture until its seats are almost all taken or the step limit is reached. It
+-- updates the counters in `total`, and `most` limits total.steps. If the property is violated, returns the reason and
+-- the steps.
 local function run_once(house, options, random, total, most)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)

@@ -7,7 +7,8 @@ local function fail(text)
     os.exit(1, true)
 end
 
--- If a spec called os.exit, the run could look successful. Only busted keeps the real function; it is disabled below.
+-- If a spec called os.exit, the run could look successful. os.exit is therefore disabled below, and only busted keeps
+-- the real function.
 local exit = os.exit
 local has_compatibility, compatibility = pcall(require, "busted.compatibility")
 if has_compatibility then compatibility.exit = function(code) exit(code == 0, true) end end

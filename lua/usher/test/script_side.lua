@@ -43,7 +43,8 @@ local DAY_MS = 86400000
 local Side = {}
 Side.__index = Side
 
---- Returns the object that runs a fixture's plugins and node scripts outside transactions, and creates it on first use.
+--- Returns the fixture's simulated script host, which runs plugins and node scripts outside transactions. The host is
+--- created on first use.
 ---@param house House The test fixture.
 ---@return ScriptSide
 function M.of(house)

@@ -93,7 +93,7 @@ function House:request(line, options)
         return { status = allowed == "" and 404 or method == "OPTIONS" and 204 or 405, body = "",
             headers = { allow = allowed ~= "" and allowed or nil } }
     end
-    -- Only a view from house:as lacks its own store.
+    -- Use the fixture's user only for a view from house:as. Such a view is recognized by having no `store` of its own.
     local user = options.user and self:as(options.user).user or not rawget(self, "store") and self.user or nil
     local route, body, headers = instance.routes[position], encode_request(options)
     local status = rejection_status(route, user, body)

@@ -231,9 +231,9 @@ function Tx:refund(order, options) end
 --- Waives money that was withheld when tickets were cancelled, so that it is owed as a refund. It needs feature
 --- level 3.
 ---@param order Order The order, which may have any status.
----@param amount integer The most to give up.
----@param to? Order Another order, whose balance the money pays before anything is refunded.
----@return integer waived The amount that was given up.
+---@param amount integer The maximum amount of withheld money to waive, in minor units.
+---@param to? Order Another order. The waived money pays that order's balance first, and only the rest is refunded.
+---@return integer waived The amount that was actually waived.
 function Tx:waive(order, amount, to) end
 
 --- Returns an order's ledger entries, oldest first.
