@@ -50,7 +50,7 @@ struct cluster_member_change {
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
 #define POLICY_KNOWN        1u /* The node reports its policy status. */
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
-/* The node has no earlier policy to fall back on, so it cannot sell. */
+/* The node has no earlier policy to fall back on, so it cannot sell tickets. */
 #define POLICY_UNRULED      4u
 #define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
 #define PLUGIN_REFUSED      16u /* A plugin fails to load. policy_place holds its name. */
@@ -64,7 +64,8 @@ struct cluster_member_change {
 /* The status report that each node sends to all other nodes once a second (see health/vitals.c). */
 struct cluster_vitals {
     uint64_t role, term, commit, applied, last; /* `role` is an enum cluster_role. */
-    uint64_t digest_index, digest;              /* The node's digest before entry digest_index. */
+    /* The hash of the node's state before entry digest_index was applied. */
+    uint64_t digest_index, digest;
     uint64_t snapshot_index, log_bytes;
     /* write_us is the recent time until a write was durable, or the age of the pending append if
      * that is longer. free_bytes is the free disk space. */
@@ -94,13 +95,17 @@ struct cluster_options {
     /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
      * snapshot, whichever is larger. */
     uint64_t snapshot_bytes;
-    /* How long requests can be replayed, or 0 for only those after the newest snapshot. */
+    /* How long a past request stays available for replay. If 0, only the requests after the newest
+     * snapshot can be replayed. */
     uint64_t replay_window_ms;
-    uint64_t replay_bytes; /* See cluster_replay_bytes(). 0 selects the default. */
+    /* Size limit of the log that is kept for replays. 0 selects the default (see
+     * cluster_replay_bytes()). */
+    uint64_t replay_bytes;
     /* Passed to struct journal_options. 0 selects the default. */
     uint64_t segment_bytes, reserve_bytes;
-    /* Called once a second to fill in profile_hash, build_hash, files, files_max, policy_state and
-     * policy_place of the status report. May be NULL. */
+    /* A callback that the cluster calls once a second to complete its status report. The callback
+     * fills in profile_hash, build_hash, files, files_max, policy_state and policy_place. May be
+     * NULL. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
     /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
@@ -109,8 +114,8 @@ struct cluster_options {
         /* The role, the leader or the term has changed. `leader` is "" if there is no known
          * leader. */
         void (*role)(void *arg, int role, const char *leader, uint64_t term);
-        /* A batch can be opened now: this node is a ready leader and its pipeline has a free
-         * slot. */
+        /* Called when a batch can be opened, because this node is a ready leader and has a free
+         * slot for another uncommitted entry. */
         void (*ready)(void *arg);
         /* An entry has committed and its changes are in the store. If `mine` is true, this node
          * proposed it and may now send its responses. The undo records still exist during the call,
@@ -196,7 +201,7 @@ int cluster_check_current(struct cluster *c, struct error *e);
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg);
 
-/* ---- Everything else ----------------------------------------------------- */
+/* ---- Messaging, status, log entries and snapshots ------------------------ */
 
 /* Sends a frame to a member on CHANNEL_SERVICE and frees `b`. Returns false if the member is not
  * connected. */
@@ -224,7 +229,8 @@ struct cluster_status {
     uint64_t node_id, cluster_id, term, commit, applied, last, digest, snapshot_index;
     int role;
     bool ready;
-    /* What a bootstrapping node is waiting for, or why the node is quarantined. Otherwise "". */
+    /* Text that says what a bootstrapping node is waiting for, or why the node is quarantined. It
+     * is "" in any other role. */
     const char *waiting;
     size_t waiting_cause_len; /* Length of the first part of `waiting`, which gives the cause. */
     /* The last part of `waiting`, which advises the operator. May be "". */
@@ -238,21 +244,22 @@ void cluster_status(struct cluster *c, struct cluster_status *out);
  * event loop for a long time must call this periodically to prevent an election. The call is cheap
  * and runs no callbacks. */
 void cluster_still_busy(struct cluster *c);
-/* A committed log entry. cluster_entry() fills it in, or returns false if the entry is not in
- * memory. `data` is valid until the next event loop iteration. */
+/* A committed log entry, as filled in by cluster_entry(). That function returns false if the entry
+ * is not in memory. `data` is valid until the next event loop iteration. */
 struct cluster_entry {
     uint64_t term;
     bool command, change; /* If both are false, the entry is a barrier. */
     struct span data;
 };
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out);
-/* Returns the oldest index that cluster_entry() can return. */
+/* Returns the index of the oldest log entry that is still in memory for cluster_entry(). */
 uint64_t cluster_first(const struct cluster *c);
 /* Takes a snapshot now, then calls `cb` with 0 or an error code. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
 /* Returns the size of the newest snapshot. */
 uint64_t cluster_snapshot_bytes(const struct cluster *c);
-/* Returns the most log that is kept before the newest snapshot so that requests can be replayed. */
+/* Returns the size limit, in bytes, of the log entries that are kept from before the newest
+ * snapshot so that past requests can be replayed. */
 uint64_t cluster_replay_bytes(const struct cluster *c);
 /* Returns the wall clock time of the last complete backup from this node, or 0 if there has been
  * none since startup. */
@@ -271,8 +278,9 @@ enum change_kind {
 struct cluster_change {
     uint64_t id; /* Chosen at random by the requester. It identifies the change on every node. */
     int kind;
-    /* The target node, which is the old node for REPLACE. For TRANSFER, "" selects the most
-     * up-to-date voter. For PROBE, which commits an empty entry, it is "". */
+    /* Address of the node that the change applies to. For REPLACE, that is the old node. For
+     * TRANSFER, "" selects the most up-to-date voter. For PROBE, which commits an empty entry, the
+     * address is "". */
     const char *address;
     const char *other; /* The new node for REPLACE, otherwise "". */
     uint64_t timeout_ms;
@@ -294,7 +302,8 @@ enum change_stage {
 };
 const char *change_stage_name(int stage);
 struct cluster_change_state {
-    /* At STAGE_DONE, `code` is 0 or an error code that `text` and `hint` explain. */
+    /* `stage` is an enum change_stage. At STAGE_DONE, `code` is 0 on success, or else an error code
+     * that `text` and `hint` explain. */
     int stage, code;
     char text[ERROR_MESSAGE_BYTES], hint[ERROR_HINT_BYTES];
     uint64_t match, last, sent, total;

@@ -20,9 +20,11 @@
 
 #define CLOCK_FRESH_MS 10000
 #define CLOCK_APART_MS 10000
-/* Larger clock samples are ignored. They cannot be correct, and subtracting them could overflow. */
+/* A peer's wall clock time above this value is ignored. It cannot be correct, and subtracting it
+ * could overflow. */
 #define SAMPLE_MS_MAX  ((uint64_t)INT64_MAX / 4)
 
+/* Sends this node's wall clock time to a peer. */
 void clock_send(struct cluster *c, struct cluster_peer *p)
 {
     struct buf b = BUF_INIT;
@@ -30,6 +32,7 @@ void clock_send(struct cluster *c, struct cluster_peer *p)
     peer_send(c, p, &b);
 }
 
+/* Sends this node's wall clock time to all members, once per report interval. */
 void clock_tick(struct cluster *c)
 {
     if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms) {
@@ -43,6 +46,8 @@ void clock_tick(struct cluster *c)
     }
 }
 
+/* Stores the wall clock time that a peer has reported, as an offset from the local monotonic
+ * clock. */
 void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms)
 {
     if (wall_ms > SAMPLE_MS_MAX) {
@@ -53,6 +58,7 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
     c->run_again = true;
 }
 
+/* Returns the peer's current wall clock minus this node's, in milliseconds. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->clock_base_ms + (int64_t)now_ms(c) - (int64_t)c->env->ops->wall_ms(c->env);
@@ -80,6 +86,9 @@ static int64_t median_offset(int64_t *offsets, unsigned n)
     return llabs(low) < llabs(high) ? low : high;
 }
 
+/* Returns 0 if this node's wall clock is close to the median of a majority of the voters, and
+ * otherwise ERR_NOTREADY. *apart is true if the clock is too far off, and false if too few voters
+ * have reported their time. *median_ms is set to the median's offset from this node's clock. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
 {
     int64_t offsets[CLUSTER_MEMBERS_MAX + 1];

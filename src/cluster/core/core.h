@@ -40,12 +40,15 @@ struct cluster {
     const struct announcements *announce; /* Callbacks from lower submodules to higher ones. */
     struct cluster_options o;             /* A copy of the options. The cluster owns its strings. */
     size_t nodes_count;                   /* Number of addresses in o.nodes. */
-    /* libraft's timeouts, from which most other timeouts are derived. */
+    /* Raft's election timeout and heartbeat interval. Most other timeouts in the cluster are
+     * multiples of these two. */
     unsigned election_ms, heartbeat_ms;
-    unsigned report_interval_ms; /* Interval between clock samples and between status reports. */
+    /* How often this node sends its clock and its status to the other nodes. */
+    unsigned report_interval_ms;
 
     struct journal *journal; /* Stores the log, term, vote and snapshots. NULL once closed. */
-    /* Node ID, address and cluster ID. The cluster ID is 0 until there is one. */
+    /* This node's ID and address, and the ID of its cluster. The cluster ID is 0 until the node
+     * creates or joins a cluster. */
     struct journal_identity identity;
     struct transport *transport; /* Connections to the peers. NULL once closed. */
     /* All peers, in order of creation so that simulator runs are deterministic. */
@@ -68,8 +71,8 @@ struct cluster {
     bool installing; /* A received snapshot is replacing the log and the store. */
     bool run_again;  /* Something has changed, so the work loop must run another pass. */
     /* Number of pending background jobs and snapshot writer callbacks that point to this cluster.
-     * Appends, votes and journal restarts are not counted, because on a full disk they complete
-     * only when the journal closes. */
+     * The journal is closed only when this is 0. Appends, votes and journal restarts are not
+     * counted, because on a full disk they complete only when the journal closes. */
     unsigned jobs;
 
     /* The private state of each submodule. */
@@ -94,27 +97,29 @@ struct announcements {
     /* Runs one pass of the work loop, which applies entries, completes reads and notifies the
      * cluster's owner. */
     void (*work_pass)(struct cluster *c);
-    /* The work loop has nothing left to do. The callback may free the cluster. */
+    /* Called when the work loop has nothing left to do. The callback may free the cluster. */
     void (*work_done)(struct cluster *c);
-    /* The Raft state or the term has changed. `led` is true if this node was the leader until
-     * now. */
+    /* Called when this node's Raft role or term has changed. `led` is true if this node was the
+     * leader until now. */
     void (*state_changed)(struct cluster *c, bool led, bool new_term);
-    /* A leader of the current term or a later one has contacted this node. */
+    /* Called when a leader of the current term or a later one has contacted this node. */
     void (*leader_contact)(struct cluster *c);
-    /* A follower needs a snapshot. `m` is libraft's InstallSnapshot message. */
+    /* Called when a follower needs a snapshot. `m` is libraft's InstallSnapshot message. */
     void (*snapshot_wanted)(struct cluster *c, const struct raft_message *m);
-    /* libraft has discarded its log in favor of a received snapshot. The callback takes ownership
-     * of the configuration in `meta`. */
+    /* Called when libraft has discarded its log in favor of a received snapshot. The callback takes
+     * ownership of the configuration in `meta`. */
     void (*snapshot_accepted)(struct cluster *c, struct raft_snapshot_metadata *meta);
-    /* A committed configuration was applied. `before` and `after` are encoded configurations, and
-     * `before` is empty for the first one. */
+    /* Called when a committed Raft configuration has been applied. `before` and `after` are encoded
+     * configurations, and `before` is empty for the cluster's first configuration. */
     void (*configuration_applied)(struct cluster *c, uint64_t index, struct span before,
                                   struct span after);
-    /* A cluster record that this leader proposed has committed. */
+    /* Called when a cluster record (a small named value in the store) that this leader proposed has
+     * committed. */
     void (*record_applied)(struct cluster *c);
-    /* The newest configuration no longer contains this node. */
+    /* Called when the newest Raft configuration no longer contains this node. */
     void (*removed)(struct cluster *c);
-    /* This node's state has diverged, so none of it may be sent to clients or peers. */
+    /* Called when this node's state has diverged from the majority's. None of that state may be
+     * sent to clients or peers. */
     void (*quarantined)(struct cluster *c);
 };
 
@@ -127,7 +132,8 @@ extern const struct announcements cluster_listeners;
  * whether it is still running (enum lifecycle). For example, a node that is stopping is still a
  * member. lifecycle.c lists the allowed transitions. */
 
-/* These two functions change the state, and assert that the transition is allowed. */
+/* Changes this node's membership status, and asserts that the transition is allowed.
+ * set_lifecycle() does the same for the lifecycle state. */
 void set_membership(struct cluster *c, enum membership to);
 void set_lifecycle(struct cluster *c, enum lifecycle to);
 
@@ -145,8 +151,8 @@ static inline bool is_removed(const struct cluster *c)
     return c->membership == MEMBERSHIP_REMOVED || c->membership == MEMBERSHIP_EXPELLED;
 }
 
-/* Returns true if the node has failed or is stopping. It then neither sends nor accepts
- * messages. */
+/* Returns true if the node has had a fatal error or is shutting down. Such a node neither sends nor
+ * accepts messages. */
 static inline bool is_halted(const struct cluster *c) { return c->lifecycle >= LIFECYCLE_FAILED; }
 
 static inline bool is_stopping(const struct cluster *c)
@@ -161,8 +167,8 @@ static inline bool is_transferring_to_stop(const struct cluster *c)
     return c->lifecycle == LIFECYCLE_TRANSFERRING;
 }
 
-/* Returns true if events are passed to libraft. That includes a removed node, because it may be
- * added again. */
+/* Returns true if this node passes events to libraft. A node that was removed from the cluster
+ * still does, because it may be added again. */
 static inline bool raft_is_running(const struct cluster *c)
 {
     return has_cluster(c) && !is_halted(c) && !is_quarantined(c);
@@ -210,8 +216,8 @@ bool has_deferred_callbacks(const struct cluster *c);
  * the first one that stops the process. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* Copies out the fatal error that has not been reported to the cluster's owner yet. Returns false
- * if there is none. */
+/* Copies the fatal error that has not been reported to the cluster's owner yet into *e, and marks
+ * it as reported. Returns false if there is no such error. */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process);
 /* Allows the next fatal error to be reported. This is for errors that a node can recover from, such
  * as being removed. */
@@ -226,8 +232,8 @@ void core_state_close(struct cluster *c);
 uint32_t feature_supported_level(const struct cluster *c);
 uint32_t feature_of_store(const struct store *s);
 
-/* These two functions return ERR_CONFLICT, with a hint to upgrade, if the data needs a newer
- * binary. */
+/* Returns ERR_CONFLICT, with a hint to upgrade, if the store was written in a format that needs a
+ * newer binary. feature_check_entry() does the same for a log entry. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e);
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e);

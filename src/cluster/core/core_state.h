@@ -18,7 +18,7 @@ struct core_state {
     bool in_work_loop;
     struct env_defer scheduled;
     struct env_timer *yield_timer;
-    bool yielding; /* The work loop is waiting for the timer above. */
+    bool yielding; /* The work loop is paused until yield_timer fires. */
     QUEUE(struct deferred_callback) deferred;
     struct error failure; /* The most recent fatal error. */
     bool failed;          /* `failure` holds an error. */

@@ -30,8 +30,8 @@ uint32_t feature_supported_level(const struct cluster *c)
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
 }
 
-/* Reports that feature level `needed` exceeds this binary's level `own`. The message starts with
- * `what`. */
+/* Sets `e` to an error which says that some data needs feature level `needed`, but this binary
+ * supports only `own`. `what` names the data and starts the message. Returns ERR_CONFLICT. */
 static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {
     error_set(e, ERR_CONFLICT,

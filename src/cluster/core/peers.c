@@ -20,6 +20,8 @@ struct cluster_peer *peer_find(const struct cluster *c, const char *address)
     return NULL;
 }
 
+/* Returns the peer with this address, and creates it if necessary. Returns NULL for this node's own
+ * address, for an address that is too long, or if memory runs out. */
 struct cluster_peer *peer_get(struct cluster *c, const char *address)
 {
     struct cluster_peer *p = peer_find(c, address);
@@ -52,6 +54,7 @@ bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p)
     return p->member && p->up && p->node_id != c->raft.id && is_voter(c, p->node_id);
 }
 
+/* Marks the peers that are in the current Raft configuration as members, and connects to them. */
 void peers_sync(struct cluster *c)
 {
     const struct raft_configuration *conf = &c->raft.configuration;

@@ -18,11 +18,15 @@ struct cluster_peer {
 
     /* pacing.c */
     struct {
-        /* The range of entries that is held back, if n_entries is not 0. */
+        /* The log entries whose sending to this peer is delayed so that they can be batched. There
+         * are none if n_entries is 0. */
         struct raft_append_entries held;
         size_t held_bytes;
-        uint64_t sent_ms, clients_until_ms; /* Monotonic times. */
-        /* Value of the driver's progress_count when this peer last made progress. */
+        /* Monotonic times: when entries were last sent, and until when they are sent without
+         * delay. */
+        uint64_t sent_ms, clients_until_ms;
+        /* Value of driver_state.progress_count when this peer last acknowledged new entries. A
+         * lower value means that it did so earlier. */
         uint64_t progress_rank;
     } pace;
     /* commit_notice.c */
@@ -31,7 +35,9 @@ struct cluster_peer {
     int64_t clock_base_ms; /* The peer's wall clock minus this node's monotonic clock. */
     uint64_t clock_ms;     /* Monotonic time of the peer's last clock sample, or 0 if none. */
     /* linearizable_reads.c */
-    uint64_t echoed; /* The highest read round that the peer has echoed in the current term. */
+    /* Number of the last round in which the peer confirmed this node's leadership for reads, in the
+     * current term. */
+    uint64_t echoed;
     /* quarantine.c */
     /* The digest that the peer reported for its state before entry reported_index. */
     uint64_t reported_index, reported_digest;
@@ -44,8 +50,8 @@ struct cluster_peer {
     /* Index of the snapshot that libraft expects the peer to install, or 0 if none (invariant R7 in
      * raft_receive.c). */
     uint64_t install_index;
-    /* Time of the next attempt and current backoff after a failed transfer, or 0 (invariant SS3 in
-     * snapshot_send.c). */
+    /* After a failed snapshot transfer to this peer: the time of the next attempt, and the current
+     * backoff. Both are 0 otherwise (invariant SS3 in snapshot_send.c). */
     uint64_t send_retry_ms, send_pause_ms;
     struct log_limit rejected_log;
     /* member_candidate.c */
@@ -66,7 +72,8 @@ struct cluster_peer {
     uint64_t removal_notice_ms;
     /* vitals.c */
     uint64_t rtt_us;
-    /* Pings sent since the last pong. A new connection or a new term also resets it. */
+    /* Number of pings sent since the peer last responded to one. A new connection or a new term
+     * also resets the count. */
     unsigned missed_pings;
     uint64_t vitals_ms; /* Monotonic time of the peer's last status report, or 0 if none. */
     struct cluster_vitals vitals;
@@ -89,8 +96,9 @@ void peers_sync(struct cluster *c);
 void peers_drop_strangers(struct cluster *c);
 void peers_free(struct cluster *c);
 
-/* These two functions look up a server in the newest configuration, even if that is uncommitted.
- * They return NULL if there is none. The pointer is valid until the configuration changes. */
+/* Returns the server with this ID in the newest Raft configuration, which may be uncommitted, or
+ * NULL if there is no such server. member_by_address() searches by address instead. The pointer is
+ * valid until the configuration changes. */
 const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id);
 const struct raft_server *member_by_address(const struct cluster *c, const char *address);
 unsigned voters_count(const struct cluster *c);
@@ -105,9 +113,9 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
 /* Returns the peer's current wall clock minus this node's, in ms. The peer must have sent a clock
  * sample. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
-/* Returns 0 if this node's clock agrees with the majority's. Returns ERR_NOTREADY with *apart set
- * to true if it is more than CLOCK_APART_MS from their median, or with *apart set to false if no
- * majority has sent recent samples. */
+/* Returns 0 if this node's clock agrees with the clocks of a majority of the voters, and otherwise
+ * ERR_NOTREADY. *apart is set to true if this node's clock is more than CLOCK_APART_MS from their
+ * median. It stays false if too few voters have recently reported their time. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
 /* Returns the ID of the other voter whose clock is closest to the median, or 0 if there is none. */
 uint64_t clock_best_successor(const struct cluster *c);

@@ -53,6 +53,7 @@ void cluster_wake(struct cluster *c)
     c->announce->work_done(c);
 }
 
+/* Schedules the cluster's work loop for the end of this event loop iteration. */
 void cluster_schedule(struct cluster *c)
 {
     c->run_again = true;
@@ -106,6 +107,9 @@ void core_state_close(struct cluster *c)
     mem_free(c->core_state);
 }
 
+/* Logs a fatal error and queues it for the cluster's owner. If `stop_process` is true, the node
+ * also stops exchanging messages. Only the first error is kept, unless a later one is the first to
+ * stop the process. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;
@@ -130,6 +134,8 @@ bool has_deferred_callbacks(const struct cluster *c)
     return c->core_state->deferred.first != NULL;
 }
 
+/* Returns true if a fatal error has not been reported to the cluster's owner yet. It copies the
+ * error to *e and marks it as reported. */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process)
 {
     struct core_state *state = c->core_state;

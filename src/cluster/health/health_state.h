@@ -12,7 +12,8 @@ struct health_state {
     /* leader_disk.c */
     /* Time since which this leader's disk has been full, or 0 if it has space. */
     uint64_t full_since_ms;
-    /* Time of the last leadership transfer caused by the disk, or 0 if none. */
+    /* Time at which this node last started a leadership transfer because its disk was stalled or
+     * full, or 0 if it never has. */
     uint64_t disk_tried_ms;
 
     /* status.c: the memory that the last result of cluster_status() points to. */

@@ -29,7 +29,8 @@
  * counts as a stall. */
 #define HANG_MS_MIN    1000
 #define TRY_ELECTIONS  10u
-/* This delay gives the other nodes time to report their own disks, which they do once a second. */
+/* A leader with a full disk waits this long before it transfers leadership. That gives the other
+ * nodes time to report the state of their own disks, which they do once a second. */
 #define FULL_MS        3000
 
 /* Returns true if the oldest pending log write has taken so long that the disk counts as

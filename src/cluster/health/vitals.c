@@ -24,8 +24,9 @@
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
 
-/* A node counts as cut off after CUT_OFF_MS plus CUT_OFF_ELECTIONS election timeouts. An election
- * takes up to two timeouts, and a split vote adds one more. */
+/* A node counts as cut off from the cluster once it has been out of sync with a leader for
+ * CUT_OFF_MS plus CUT_OFF_ELECTIONS election timeouts. An election takes up to two timeouts, and a
+ * split vote adds one more. */
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
@@ -116,6 +117,8 @@ void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
     peer_send(c, p, &b);
 }
 
+/* Handles a peer's response to a ping. `stamp` is the monotonic time at which this node sent the
+ * ping. */
 void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     uint64_t now = c->env->ops->mono_ns(c->env);
@@ -131,6 +134,8 @@ bool cluster_leader_deaf(struct cluster *c)
     return p != NULL && peer_misses_pings(p);
 }
 
+/* Returns 0 if this node's state keeps up with the cluster. Returns ERR_NOTREADY if the node cannot
+ * serve reads, has been out of sync for too long, or gets no responses from the leader. */
 int cluster_check_current(struct cluster *c, struct error *e)
 {
     int rc = cluster_local_ready(c, e);
@@ -151,6 +156,8 @@ int cluster_check_current(struct cluster *c, struct error *e)
     return rc;
 }
 
+/* Decodes and stores the status report (vitals) that a member has sent. Fields that this version
+ * does not know are ignored. */
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t words[WORDS] = { 0 };

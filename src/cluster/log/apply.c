@@ -33,8 +33,8 @@
 #include "cluster/raft/driver.h"
 #include "raftio/stages.h"
 
-/* Limits on the entries applied in one event loop iteration. They amount to about 2 ms at 150,000
- * bookings per second. */
+/* Limits on the entries applied in one event loop iteration. At 150,000 bookings per second, that
+ * much work takes about 2 ms. */
 #define SLICE_ENTRIES 64
 #define SLICE_BYTES   (1024 * 1024)
 #define SLICE_NS      2000000
@@ -118,8 +118,8 @@ static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf 
     return true;
 }
 
-/* Applies those transactions of an entry that the store accepts, ignoring the entry's digest. This
- * is for an entry that was computed on a diverged state. */
+/* Applies a log entry that its proposer computed on a state that differs from the majority's. The
+ * entry's digest is ignored, and each transaction that the store rejects is skipped. */
 static void salvage_entry(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct reader r;
@@ -260,6 +260,8 @@ static void apply_slice(struct cluster *c)
     }
 }
 
+/* Applies a limited number of committed log entries to the store, unless a follower must first
+ * acknowledge its pending write. */
 void apply_run(struct cluster *c)
 {
     if (may_apply(c) && apply_is_due(c)) {
@@ -270,12 +272,13 @@ void apply_run(struct cluster *c)
     }
 }
 
-/* Finalizes this node's own batches that committed while it was the leader, so that they are not
- * undone with the others. */
+/* Makes the store changes of this node's own committed batches permanent. It is called when the
+ * node stops leading, just before its uncommitted batches are undone. */
 void apply_own_committed(struct cluster *c)
 {
     struct log_state *state = c->log_state;
-    /* This call is nested in an apply if a committed configuration has just removed this leader. */
+    /* in_apply is already true if the configuration that is being applied has just removed this
+     * leader. */
     bool inside = state->in_apply;
     state->in_apply = true;
     while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&

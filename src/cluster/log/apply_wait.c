@@ -41,6 +41,8 @@ bool apply_is_due(struct cluster *c)
     return false;
 }
 
+/* Cancels a follower's delay before applying committed entries, and returns it to its initial
+ * state. */
 void apply_wait_reset(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

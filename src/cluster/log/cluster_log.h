@@ -15,9 +15,11 @@ void propose_run(struct cluster *c);
  * uncommitted batches. */
 void propose_state_changed(struct cluster *c, bool led);
 
-/* Returns true if this leader's oldest batch in flight has this index. */
+/* Returns true if the oldest batch that this leader has proposed but not yet applied is the log
+ * entry at `index`. */
 bool is_oldest_own_batch(const struct cluster *c, uint64_t index);
-/* Removes the oldest batch in flight after it has been applied. */
+/* Removes the oldest batch from the list of this leader's proposed batches, once it has been
+ * applied. */
 void pop_own_batch(struct cluster *c);
 /* Undoes all speculative batches in the store, and schedules the `undone` callback. */
 void propose_undo(struct cluster *c);
@@ -37,12 +39,13 @@ void log_state_close(struct cluster *c);
 /* ---- Applying committed entries (apply.c) ---------------------------------------------------- */
 
 void apply_run(struct cluster *c);
-/* Finalizes this leader's committed batches in the store. Call this when leadership ends, before
- * the other batches are undone. */
+/* Makes the store changes of this leader's committed batches permanent. Call this when leadership
+ * ends, before the uncommitted batches are undone. */
 void apply_own_committed(struct cluster *c);
 /* Returns the total size of the entries applied since startup. */
 uint64_t applied_bytes(const struct cluster *c);
-/* Stores a copy of an encoded configuration as the newest applied one. */
+/* Stores a copy of an encoded Raft configuration in c->conf, which holds the newest applied
+ * configuration. */
 void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len);
 
 /* ---- Cluster records (cluster_record.c) ------------------------------------------------------ */
@@ -73,7 +76,8 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
 
 /* ---- Comparing digests and quarantining a diverged node (quarantine.c) ----------------------- */
 
-/* Remembers the digest that the state had before the entry at `index`. */
+/* Remembers the digest (hash) that this node's state had before the entry at `index` was
+ * applied. */
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest);
 void digest_forget(struct cluster *c, uint64_t index);
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);

@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "cluster/core/feature.h"
 
-/* Adds a transaction that sets the records to the open batch, and encodes the batch into `entry`.
- */
+/* Adds one transaction to the open batch, in which the `count` cluster records are set. Then
+ * encodes the batch into `entry`. */
 static int fill_batch(struct cluster *c, const struct kv *records, size_t count, uint64_t time_ms,
                       struct buf *entry, struct error *e)
 {

@@ -51,6 +51,8 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
     return records_save(c, records, needs_key ? 2 : 1, NULL, &e);
 }
 
+/* On the leader, raises the cluster's feature level (the version of its data formats) if every
+ * member supports a higher one. */
 void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);

@@ -14,8 +14,9 @@
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 
-/* Returns the ID of the connected voter that should lead next, or 0 if there is none. Usher chooses
- * it because libraft would pick any voter, even a disconnected one, if none has the whole log. */
+/* Returns the ID of the connected voter that should lead next, or 0 if there is none. The choice is
+ * not left to libraft, because libraft would pick any voter, even a disconnected one, when no voter
+ * has the whole log. */
 uint64_t transfer_choose_target(const struct cluster *c)
 {
     uint64_t best = 0, best_match = 0;
@@ -40,6 +41,8 @@ uint64_t transfer_choose_target(const struct cluster *c)
     return best;
 }
 
+/* Logs that this leader's wall clock is wrong, and transfers leadership to the voter whose clock is
+ * closest to the majority's. `median_ms` is the offset of the majority's clock from this node's. */
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     uint64_t id = clock_best_successor(c);

@@ -5,14 +5,16 @@
 #include "cluster/core/core.h"
 
 #define DIGEST_RING 4096
-/* Number of write probes that a leader tracks for all nodes together. One node has at most
- * CHANGE_REQUESTS_MAX. */
+/* Number of write probes (test commits for the `health` command) that a leader tracks for all nodes
+ * together. One node requests at most CHANGE_REQUESTS_MAX at a time. */
 #define PROBES_KEPT 256
 
 /* A batch that this leader has added to its log and store, but that is not committed yet. */
 struct own_batch {
     uint64_t index, term;
-    bool internal; /* The cluster module proposed the batch, not its owner. */
+    /* True if the cluster module itself proposed the batch, and false if the cluster's owner
+     * did. */
+    bool internal;
 };
 
 struct digest_mark {
@@ -28,7 +30,8 @@ struct write_probe {
 
 struct apply_wait {
     enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_SEND, APPLY_WAIT_DUE } state;
-    uint64_t write; /* In APPLY_WAIT_WRITE, the first index of the awaited append. */
+    /* In APPLY_WAIT_WRITE, the first log index of the disk write that is awaited. */
+    uint64_t write;
     struct env_timer *timer;
     struct env_defer iteration_end;
 };
@@ -39,9 +42,11 @@ struct log_state {
     unsigned own_count;
     bool batch; /* A batch is open and has not been proposed or abandoned yet. */
     uint64_t batch_index, batch_digest;
-    bool ready_wanted;   /* The cluster's owner is waiting for the `ready` callback. */
-    bool barrier_sent;   /* A barrier was submitted in the current term. */
-    bool undone_pending; /* The `undone` callback must still be called with undone_first. */
+    bool ready_wanted; /* The cluster's owner is waiting for the `ready` callback. */
+    bool barrier_sent; /* A barrier was submitted in the current term. */
+    /* Batches from index undone_first on were undone, and the `undone` callback has not been called
+     * yet. */
+    bool undone_pending;
     uint64_t undone_first;
 
     /* apply.c */
@@ -57,7 +62,8 @@ struct log_state {
     /* Index of the entry whose digest mismatch has paused applying, or 0 if none. */
     uint64_t mismatch_index;
     uint64_t mismatch_digest, mismatch_requested_ms;
-    /* The majority has this node's digest, so the mismatched entry is salvaged. */
+    /* A majority has the same state digest as this node, so the entry at mismatch_index is applied
+     * as far as the store accepts it. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
@@ -78,8 +84,8 @@ struct log_state {
 
 /* ---- Delaying a follower's apply until it has acknowledged its write (apply_wait.c) ---------- */
 
-/* The longest time that applying waits for a write, so that a slow disk does not delay reads and
- * watchers. */
+/* A follower delays applying committed entries by at most this long while it waits for its disk
+ * write, so that a slow disk does not delay reads and watchers. */
 #define APPLY_WAIT_MS 2
 
 int apply_wait_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */

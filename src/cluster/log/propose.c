@@ -38,6 +38,8 @@ bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
     return c->log_state->own_count > 0 && c->log_state->own[0].index == index;
 }
 
+/* Removes the oldest batch from the list of batches that this leader has proposed, once it has been
+ * applied. */
 void pop_own_batch(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -65,6 +67,8 @@ void propose_undo(struct cluster *c)
     store_undo_all(c->store);
 }
 
+/* Calls the owner's `undone` callback if uncommitted batches have been undone since the last
+ * call. */
 void propose_notify_undone(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -223,6 +227,9 @@ void propose_run(struct cluster *c)
 
 bool cluster_is_ready_leader(struct cluster *c) { return check_ready(c, NULL) == 0; }
 
+/* Opens a batch of transactions on the leader, and sets *index and *time_ms to the log index and
+ * timestamp that its entry will have. If no batch can be opened now, it returns an error, and the
+ * `ready` callback is called once that changes. */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
     struct log_state *state = c->log_state;

@@ -29,6 +29,7 @@
 
 #define REQUEST_EVERY_MS 200
 
+/* Remembers the digest (hash) that this node's state had before the entry at `index`. */
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
 {
     struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -43,6 +44,8 @@ void digest_forget(struct cluster *c, uint64_t index)
     m->index = m->index == index ? 0 : m->index;
 }
 
+/* Returns true if this node remembers the digest (hash) of its state before the entry at `index`,
+ * and stores it in *digest. */
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest)
 {
     const struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -95,9 +98,9 @@ static void quarantine_enter(struct cluster *c, const char *why)
     cluster_fail(c, false, ERR_NOTREADY, "%s", state->quarantine_text);
 }
 
-/* Checks whether a majority of the voters had the same state digest before entry `index`. If that
- * digest differs from this node's, the node quarantines itself. If it is the same, a paused node
- * resumes applying entries. */
+/* Checks whether a majority of the voters had the same state digest before entry `index`. If the
+ * majority's digest differs from this node's, the node quarantines itself. If the two are equal and
+ * the node had paused at that entry, it resumes applying entries. */
 static void compare_digests(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;
@@ -136,6 +139,8 @@ void mismatch_begin(struct cluster *c, uint64_t index)
     compare_digests(c, index);
 }
 
+/* Asks the members for their state digests again while applying is paused at an entry that does not
+ * match this node's state. */
 void mismatch_tick(struct cluster *c)
 {
     if (c->log_state->mismatch_index != 0 && !is_quarantined(c) &&
@@ -154,6 +159,8 @@ static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64
     compare_digests(c, index);
 }
 
+/* Handles a peer's request for the digest of this node's state before entry `index`. The request
+ * carries the peer's own `digest`, which is compared too. */
 void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
@@ -164,8 +171,8 @@ void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index
         struct buf b = BUF_INIT;
         wire_put_words(&b, WIRE_DIGEST, 2, index, mine, 0);
         peer_send(c, p, &b);
-        /* If the digest is too new or too old to be known here, the requester retries or relies on
-         * other nodes. */
+        /* If this node has no digest for that index, it sends nothing. The requester retries or
+         * relies on other nodes. */
     }
     record_peer_digest(c, p, index, digest);
 }

@@ -51,8 +51,9 @@ static struct write_probe *find_free_slot(struct cluster *c)
     return NULL;
 }
 
-/* Returns a write probe whose barrier entry has not committed yet, or NULL. A new probe can reuse
- * that entry, because its commit still proves that writes work after the new request arrived. */
+/* Returns a write probe (a test commit) whose barrier entry has not committed yet, or NULL. A new
+ * probe can share that entry, because the entry will commit after the new request arrived and so
+ * still proves that writes work. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
     const struct log_state *state = c->log_state;
@@ -84,6 +85,8 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
     return p;
 }
 
+/* Starts or polls the write probe `id`, which tests that the cluster can commit an entry. Once it
+ * has, st->match holds the commit's duration in microseconds and st->last the entry's index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);
@@ -101,6 +104,8 @@ void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_stat
     }
 }
 
+/* Records the commit duration in each write probe (a test commit) that was waiting for the entry at
+ * `index`. */
 void write_probe_applied(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;

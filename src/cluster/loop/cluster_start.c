@@ -24,8 +24,8 @@
 
 #define ELECTION_MS     500
 #define ELECTION_MS_MIN 50
-/* The intervals of periodic work follow the heartbeat within these bounds, so a cluster with slow
- * timers uses less CPU when idle. */
+/* The intervals of the periodic tick and of status reports equal the heartbeat interval, clamped to
+ * these bounds. A cluster with a long heartbeat interval thus uses less CPU when idle. */
 #define TICK_MS_MIN     50
 #define TICK_MS_MAX     1000
 #define REPORT_MS_MIN   1000
@@ -78,9 +78,10 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     return 0;
 }
 
-/* Loads the recovered entries into the in-memory log. They are ignored if the snapshot is ahead of
- * them or has a different term at its index. That happens if the node crashed after it installed a
- * snapshot but before it discarded its old log. */
+/* Loads the entries that the journal recovered into the in-memory log. The entries are ignored if
+ * they end before the snapshot's index, or if the entry at that index has a different term than the
+ * snapshot. That happens if the node crashed after it installed a snapshot but before it discarded
+ * its old log. */
 static int load_log(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t last = rec->first_index + rec->entries_count - 1, at = rec->snapshot_index;
@@ -202,7 +203,8 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
     int rv = 0;
     if (has_log || joined) {
         bootstrap_skip(c);
-        /* The node crashed after writing entry 1 but before writing its term. */
+        /* A log with term 0 means that the node crashed after writing entry 1 but before writing
+         * its term. */
         if (has_log && term == 0) {
             term = 1;
             vote = 0;

@@ -114,6 +114,7 @@ void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
     stop_now(c);
 }
 
+/* Continues a shutdown once the leadership transfer that precedes it has finished or timed out. */
 void stop_run(struct cluster *c)
 {
     bool waits = c->loop_state->stop_deadline_ms != 0 && !is_stopping(c);

@@ -67,8 +67,8 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     return feature_admit(c, peer, e);
 }
 
-/* Resets a peer's state for a new connection, and sends it the initial frames. `peer` describes the
- * handshake and may be NULL. */
+/* Resets a peer's state for a new connection, and sends the peer the initial frames. `peer` holds
+ * the identity and version from the handshake, and may be NULL. */
 static void link_up(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer)
 {
     p->missed_pings = 0;
@@ -202,6 +202,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     cluster_wake(c);
 }
 
+/* Creates the transport, with the callbacks that admit peers and route their frames. */
 int dispatch_open(struct cluster *c, struct error *e)
 {
     struct transport_options t = { .secret = c->o.secret,

@@ -41,8 +41,8 @@ static const struct number_frame number_frames[] = {
     { WIRE_SNAP_ACK, false, .three = snapshot_send_ack },
 };
 
-/* Decodes a frame of one to three numbers and calls its handler. Returns false if it is malformed
- * or the sender must be a member and is not. */
+/* Decodes a frame of one to three numbers and calls its handler. Returns false if the frame is
+ * malformed, or if only members may send it and the sender is not a member. */
 static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const struct number_frame *f,
                             struct reader *r)
 {
@@ -103,6 +103,7 @@ static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t ki
     }
 }
 
+/* Passes a CHANNEL_CLUSTER frame to the handler for its kind, or drops it if it is invalid. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len)
 {
     const struct number_frame *numbers = NULL;
@@ -114,16 +115,17 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
     bool done =
         numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_record(c, p, kind, &r);
-    /* Dropped read rounds are not logged, because a node with an outdated configuration gets many
-     * from a leader that it does not know. */
+    /* Dropped leadership checks (WIRE_ROUND and WIRE_ECHO) are not logged, because a node with an
+     * outdated configuration gets many of them from a leader that it does not know. */
     if (!done && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
         log_debug("a frame of kind %u from %s was dropped", kind, p->address);
     }
 }
 
 /* Returns true for the kinds of frame that a node accepts even if its outdated configuration has
- * another node ID for the sender's address. A leader sends them to a node that was disconnected for
- * a long time. None of them counts toward a majority. */
+ * another node ID for the sender's address. A leader sends these frames to a node that was
+ * disconnected for a long time. Accepting them is safe, because none of them counts toward a
+ * majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

@@ -58,6 +58,7 @@ static void notify_owner(struct cluster *c)
     }
 }
 
+/* Runs one pass of the cluster's work loop, in which each submodule does its pending work. */
 void work_loop_run(struct cluster *c)
 {
     notify_owner(c);
@@ -65,8 +66,8 @@ void work_loop_run(struct cluster *c)
         reads_cancel(c);
     } else {
         apply_run(c);
-        /* This runs before propose_run(), so that a membership change gets the free pipeline
-         * slot. */
+        /* This runs before propose_run(), so that a membership change is proposed before client
+         * requests fill the pipeline. */
         member_run(c);
         propose_run(c);
         feature_raise_run(c);

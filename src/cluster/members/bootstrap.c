@@ -46,19 +46,21 @@
 
 #define HELLO_EVERY_MS 500
 #define MISSING_NODES_GRACE_MS                                                                     \
-    3000 /* With --found, the founder waits this long for missing nodes. */
+/* With --found, the first listed node waits this long for missing nodes before it creates the     \
+ * cluster without them. */
+3000
 #define LOG_EVERY_MS 10000
 
 #define TO(s) (1u << BOOTSTRAP_##s)
-static const unsigned transitions[BOOTSTRAP_STATES] = {
-    [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
-    [BOOTSTRAP_GATHER] = TO(ASK) | TO(STRANGER) | TO(DONE),
-    [BOOTSTRAP_ASK] = TO(WRITING) | TO(STRANGER) | TO(DONE),
-    [BOOTSTRAP_PROMISED] = TO(WRITING) | TO(DONE),
-    [BOOTSTRAP_STRANGER] = TO(DONE),
-    [BOOTSTRAP_WRITING] = TO(DONE),
-    [BOOTSTRAP_DONE] = 0,
-};
+    static const unsigned transitions[BOOTSTRAP_STATES] = {
+        [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
+        [BOOTSTRAP_GATHER] = TO(ASK) | TO(STRANGER) | TO(DONE),
+        [BOOTSTRAP_ASK] = TO(WRITING) | TO(STRANGER) | TO(DONE),
+        [BOOTSTRAP_PROMISED] = TO(WRITING) | TO(DONE),
+        [BOOTSTRAP_STRANGER] = TO(DONE),
+        [BOOTSTRAP_WRITING] = TO(DONE),
+        [BOOTSTRAP_DONE] = 0,
+    };
 
 static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 {
@@ -95,9 +97,9 @@ static bool in_conf(const struct raft_configuration *conf, const struct cluster_
     return false;
 }
 
-/* Returns the encoded initial configuration if this node still has it and it lists the peer, or an
- * empty span otherwise. Even after entry 1 is compacted, its configuration is available as long as
- * it is the newest. */
+/* Returns the cluster's encoded initial Raft configuration if it lists the peer. Returns an empty
+ * span if it does not, or if this node no longer has that configuration. After entry 1 has been
+ * compacted, the configuration is available only until a newer one is applied. */
 static struct span initial_conf_for(const struct cluster *c, const struct cluster_peer *p)
 {
     const struct log_entry *e = log_cache_get(&c->log, 1);
@@ -136,8 +138,8 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     if (has_cluster(c)) {
         h.state = HELLO_MEMBER;
         if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
-            /* An original member must start with entry 1. Until a leader exists, it has no other
-             * way to get that entry. */
+            /* A node in the initial configuration needs that configuration as its first log entry.
+             * Until a leader exists, it has no other way to get the entry. */
             first = initial_conf_for(c, p);
             h.known = first.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
         }
@@ -162,6 +164,7 @@ void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_r
     send_hello(c, p, want_reply);
 }
 
+/* Sends a hello frame on a new connection if this node or the peer has no cluster yet. */
 void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p)
 {
     if (!has_cluster(c)) {
@@ -261,11 +264,16 @@ static void write_config(struct cluster *c, struct buf *bytes)
 
 /* ---- Founder ---------------------------------------------------------------------------- */
 
+/* Returns true if this node is first in the profile's node list, which makes it the one that
+ * creates the cluster. */
 bool bootstrap_is_founder(const struct cluster *c)
 {
     return c->nodes_count > 0 && strcmp(c->o.nodes[0], c->o.address) == 0;
 }
 
+/* Returns true if the peer can join the cluster that this node is creating. Its hello frame must
+ * show the same node list, and that it has neither a cluster nor an agreement to join another
+ * node's. */
 bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->listed && p->up && p->hello && p->hello_same_list &&
@@ -317,8 +325,8 @@ static void generate_cluster_id(struct cluster *c)
     set_bootstrap_state(c, BOOTSTRAP_ASK);
 }
 
-/* Builds the initial configuration from this node and the peers that have promised, and writes
- * it. */
+/* Builds the cluster's initial Raft configuration from this node and the peers that have agreed to
+ * join, and writes it to the log. */
 static void write_initial_config(struct cluster *c)
 {
     struct raft_configuration conf;
@@ -356,7 +364,8 @@ static void write_initial_config(struct cluster *c)
     } else {
         log_info("bootstrapping a cluster of %zu nodes", members);
     }
-    write_config(c, &bytes); /* The others get it only after it is durable here (invariant F3). */
+    /* The other nodes get the configuration only after it is durable here (invariant F3). */
+    write_config(c, &bytes);
 }
 
 /* Asks each eligible peer to agree to join the new cluster, unless it already has. */
@@ -393,8 +402,8 @@ static void founder_advance(struct cluster *c, bool tick)
 
 /* ---- Frames ------------------------------------------------------------------------------- */
 
-/* Handles a hello from a node that already has a cluster. This node joins if that cluster lists it
- * as a member. */
+/* Handles a hello frame from a peer that already belongs to a cluster. This node joins that cluster
+ * if the frame says that this node is in the cluster's configuration. */
 static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
                                  const struct wire_hello *h)
 {
@@ -410,6 +419,9 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
     } /* For HELLO_CONFIG, wait for the configuration frame that follows. */
 }
 
+/* Handles a peer's hello frame, which carries its bootstrap state and node list. It replies if the
+ * peer asks for that. If this node has no cluster yet, it may then join the peer's cluster or
+ * continue creating one. */
 void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
 {
     p->hello = true;
@@ -439,7 +451,8 @@ void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct 
 }
 
 /* Handles a request to join the cluster that the first listed node is creating. Unless this node
- * has already agreed to join a different one, it stores its agreement durably and confirms it. */
+ * has already agreed to join a different cluster, it stores its agreement (a promise) durably and
+ * sends a confirmation. */
 void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     struct members_state *state = c->members_state;
@@ -487,6 +500,8 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
     }
 }
 
+/* Handles the initial Raft configuration that a peer has sent. This node writes it as log entry 1
+ * if it has agreed to join that cluster and the configuration lists it. */
 void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t cluster_id = reader_u64(r);
@@ -521,6 +536,8 @@ void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reade
 
 /* ---- Startup and periodic work --------------------------------------------------------------- */
 
+/* While this node has no cluster, periodically sends hello frames to all peers, retries creating
+ * the cluster and logs what the node is waiting for. */
 void bootstrap_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -540,6 +557,8 @@ void bootstrap_tick(struct cluster *c)
 /* Marks bootstrapping as finished, for a node that already belongs to a cluster at startup. */
 void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP_DONE; }
 
+/* Chooses the initial bootstrap state of a node that has no cluster. The stored `vote` is the ID of
+ * the node whose new cluster this node agreed to join before a restart, or 0. */
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
 {
     struct members_state *state = c->members_state;

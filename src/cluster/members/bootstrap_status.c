@@ -10,10 +10,13 @@
 #include "base/log.h"
 #include "cluster/members/members_state.h"
 
-/* Nothing is logged at first, because bootstrapping usually finishes within this time. */
+/* The waiting message is not logged during the first QUIET_MS, because bootstrapping usually
+ * finishes within that time. */
 #define QUIET_MS  1000
 #define REPEAT_MS 30000 /* An unchanged message is logged again at this interval. */
 
+/* Stores an error message in p->rejection that shows this node's list of nodes and the different
+ * list in the peer's hello frame. */
 void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
                                   const struct wire_hello *h)
 {
@@ -48,6 +51,8 @@ static void describe_missing_peer(const struct cluster *c, const struct cluster_
     }
 }
 
+/* Appends a description of what this bootstrapping node is waiting for to `out`. If the text ends
+ * with advice for the operator, returns the offset of that advice, and otherwise 0. */
 size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
 {
     const struct cluster_peer *p;
@@ -88,6 +93,9 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
     return 0;
 }
 
+/* Logs what this node is waiting for while it has no cluster yet. Nothing is logged during the
+ * first QUIET_MS. After that, the message is logged when it changes and repeated every
+ * REPEAT_MS. */
 void bootstrap_log_status(struct cluster *c)
 {
     struct members_state *state = c->members_state;

@@ -21,7 +21,8 @@
 #include "base/released_texts.h"
 #include "cluster/members/members.h"
 
-#define FRESH_MS       3000 /* A hello from the candidate stays valid for this long. */
+/* A hello frame from the node that is to be added stays valid for this long. */
+#define FRESH_MS       3000
 #define HELLO_EVERY_MS 300
 
 /* Reports that the change is still waiting to reach the new node, with `text` as the reason. */
@@ -73,7 +74,8 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
     return ERR_CONFLICT;
 }
 
-/* Explains in `st` why the candidate is not connected. Returns ERR_NOTREADY if waiting may help. */
+/* Explains in `st` why the node that is to be added is not connected. Returns ERR_NOTREADY if
+ * waiting may help, and another error code if the change has failed. */
 static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
                                 struct cluster_change_state *st)
 {
@@ -118,6 +120,9 @@ static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node
     return 0;
 }
 
+/* Connects to the node at `address` and checks whether it can be added to the cluster. Returns 0
+ * and sets *node_id if it can. Returns ERR_NOTREADY if the caller should try again, or another
+ * error if the change has failed. `st` explains either error. */
 int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     struct cluster_change_state *st)
 {
@@ -143,9 +148,9 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     return check_hello(c, p, node_id, st);
 }
 
-/* Checks whether the node that now runs at the address of the member `old` can replace it, and sets
- * *node_id if so. Its connection is rejected as long as the old identity is a member, so this check
- * can use only what the handshake revealed. */
+/* Checks whether the node that now runs at the address of the member `old` can replace that member,
+ * and sets *node_id if so. The new node's connection is rejected as long as `old` is a member, so
+ * this check can use only what the handshake revealed. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {

@@ -42,9 +42,9 @@ uint64_t member_time(const struct cluster *c)
     return newest > wall ? newest : wall;
 }
 
-/* Returns true if the membership change has passed its deadline. Cluster time stops advancing if
- * the wall clocks are set back, so the remaining time is also measured with the monotonic clock,
- * from when this node first saw the record. */
+/* Returns true if the membership change has passed its deadline. The deadline is in cluster time
+ * (see member_time()), which stops advancing if the wall clocks are set back. The remaining time is
+ * therefore also measured with the monotonic clock, from when this node first saw the change. */
 static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;
@@ -69,7 +69,8 @@ static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t 
 
 /* ---- Recording results ----------------------------------------------------------------------- */
 
-/* Proposes the updated membership record, or schedules another attempt. */
+/* Proposes `op`, the state of the membership change, as a log entry. If that fails, schedules
+ * another attempt. */
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
@@ -102,8 +103,8 @@ static void end_successfully(struct cluster *c, struct member_op *op)
 /* Declared separately so that the compiler checks the format string. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Sets the result of a membership change to the status `failed`, an enum member_failure, and a
- * printf-style message. */
+/* Fills in the result of a membership change. `failed` is an enum member_failure, and `fmt` is a
+ * printf format for the message. */
 static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
 {
     va_list args;
@@ -149,9 +150,10 @@ static void set_removal_timeout_result(const struct cluster *c, const struct mem
 
 /* ---- Steps --------------------------------------------------------------------------------- */
 
-/* Returns true if the learner is ready to become a voter. That is so if it has the whole log, or if
- * it has just replicated all entries that existed at the start of a catch-up round in less than an
- * election timeout. When a round ends, this function starts the next. */
+/* Returns true if the new node (a learner) is ready to become a voter. Its progress is measured in
+ * rounds. A round ends, and the next one starts, when the learner has all entries that existed at
+ * the start of the round. The learner is ready if that round took less than an election timeout, or
+ * if it has the whole log. */
 static bool learner_has_caught_up(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;
@@ -249,8 +251,9 @@ static void step_replace(struct cluster *c, struct member_op *op)
     }
 }
 
-/* Removes a learner while no change is running. One can be left over if its change has ended or its
- * record was lost with a leader. */
+/* Removes one non-voting member (a learner), if there is any. It is called while no membership
+ * change is running. A learner can be left over if the change that added it has ended, or was lost
+ * when a leader failed. */
 static void drop_learners(struct cluster *c)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -273,8 +276,8 @@ void cluster_drain(struct cluster *c, bool on)
 
 bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
-/* Transfers leadership if this leader is draining and another voter can take over. Returns true in
- * that case. */
+/* Transfers leadership if this leader is draining (the operator has asked it not to lead) and
+ * another voter can take over. Returns true in that case. */
 static bool transfer_if_draining(struct cluster *c)
 {
     uint64_t next = c->members_state->draining ? transfer_choose_target(c) : 0;
@@ -295,6 +298,8 @@ static bool transfer_if_draining(struct cluster *c)
 /* Makes the next member_run() check the running membership change again. */
 void member_recheck(struct cluster *c) { c->members_state->due = true; }
 
+/* On the leader, performs the next step of the running membership change, if the previous step has
+ * committed. A draining leader transfers leadership instead. */
 void member_run(struct cluster *c)
 {
     struct members_state *state = c->members_state;
@@ -331,6 +336,8 @@ void member_run(struct cluster *c)
 
 /* ---- Reporting progress ---------------------------------------------------------------------- */
 
+/* Fills `st` with the stage of the running membership change `op`, and with how far its new node
+ * has caught up. */
 void member_progress(struct cluster *c, const struct member_op *op, struct cluster_change_state *st)
 {
     const struct raft_server *new = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;

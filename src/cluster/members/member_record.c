@@ -93,6 +93,8 @@ static bool decode_record(struct span bytes, struct member_op *op)
            op->step <= MEMBER_UNDOING && op->kind <= CHANGE_REPLACE;
 }
 
+/* Reads the running membership change and the recent results from the store into *op. A missing or
+ * invalid record gives an idle state. */
 void member_load(const struct cluster *c, struct member_op *op)
 {
     struct span bytes = store_record(c->store, span_of(RECORD_NAME));
@@ -112,6 +114,7 @@ const struct member_result *member_result_of(const struct member_op *op, uint64_
     return NULL;
 }
 
+/* Proposes a log entry that stores `op`, the running membership change and the recent results. */
 int member_save(struct cluster *c, const struct member_op *op)
 {
     struct error e = { 0 };

@@ -25,6 +25,8 @@
 
 #define NOTICE_EVERY_MS 500
 
+/* Tells the peer `p` that it has been removed, if `node_id` is not in this node's committed Raft
+ * configuration. It sends at most one notice every NOTICE_EVERY_MS. */
 void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
 {
     if (!is_serving(c) || node_id == 0) {
@@ -59,6 +61,8 @@ static bool is_removal_new(const struct cluster *c)
            c->members_state->notice_term >= c->raft.current_term && !cluster_is_leader(c);
 }
 
+/* Stores a peer's notice that this node was removed from the cluster. removed_tick() decides later
+ * whether to act on it. */
 void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
                        uint64_t term)
 {
@@ -101,6 +105,8 @@ void removed_enter(struct cluster *c, const char *by)
     c->run_again = true;
 }
 
+/* Discards any pending notice that this node was removed, and makes a removed node a member again,
+ * because a leader has just contacted it. */
 void removed_on_leader_contact(struct cluster *c)
 {
     c->members_state->notice_index = 0;

@@ -82,9 +82,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return a;
 }
 
-/* Stores `by`, the address of the responding leader, if `stage` shows that it has started a
- * leadership transfer. That node stops reporting itself as the leader during the transfer, so its
- * address is not available later. */
+/* Remembers which leader is handing over leadership. If `stage` shows that a transfer has started,
+ * this stores `by`, the address of the leader that reported the stage. The address is not available
+ * later, because that node stops reporting itself as the leader during the transfer. */
 static void remember_old_leader(struct change_request *a, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && a->old_leader[0] == '\0') {
@@ -179,8 +179,9 @@ static void fail_after_deadline(struct change_request *a)
     }
 }
 
-/* Returns true if the request is finished. It also finishes a request whose outcome this node can
- * see directly: leadership has moved, or this node has been removed as requested. */
+/* Returns true if the change request is finished. Before it answers, it marks the request as
+ * finished if this node can see the outcome without the leader's response: leadership has moved, or
+ * this node has been removed as requested. */
 static bool check_done_locally(struct cluster *c, struct change_request *a)
 {
     const char *leader = leader_address(c);
@@ -210,7 +211,7 @@ static void check_deadlines(struct cluster *c, struct change_request *a)
     }
 }
 
-/* Fails the change and returns true if this node is not serving requests. */
+/* If this node is not serving requests, sets `st` to a failure and returns true. */
 static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state *st)
 {
     struct error e = { 0 };
@@ -223,6 +224,8 @@ static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state
     return true;
 }
 
+/* Starts a membership change, or reports its progress in *out. The leader evaluates the request
+ * directly, and any other node forwards it to the leader. */
 void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out)
 {
@@ -259,6 +262,8 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
 
 /* ---- Frames and periodic work ---------------------------------------------------------------- */
 
+/* Handles a membership change request that another member has forwarded, and sends back its
+ * progress. */
 void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *a)
 {
     struct cluster_change_state st;
@@ -283,6 +288,7 @@ void member_on_request(struct cluster *c, struct cluster_peer *p, const struct w
     peer_send(c, p, &b);
 }
 
+/* Handles the leader's progress report for a membership change that this node has requested. */
 void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wire_change_state *s)
 {
     struct change_request *a = find_request(c, s->id);

@@ -52,7 +52,7 @@ static void format_members(const struct cluster *c, char *out, size_t cap)
     }
 }
 
-/* Fails the change and returns true if no member has this address. */
+/* If no member has this address, sets `st` to a failure and returns true. */
 static bool reject_if_not_member(const struct cluster *c, const char *address,
                                  struct cluster_change_state *st)
 {
@@ -66,8 +66,8 @@ static bool reject_if_not_member(const struct cluster *c, const char *address,
     return true;
 }
 
-/* Fills `st` with the progress or result of the change `id`. Returns false if the record does not
- * know that ID. */
+/* Fills `st` with the progress or result of the membership change `id`. Returns false if that
+ * change is neither running nor among the recent results in `op`. */
 static bool report_known_change(struct cluster *c, const struct member_op *op, uint64_t id,
                                 struct cluster_change_state *st)
 {
@@ -93,9 +93,9 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
 
 /* ---- Checks -------------------------------------------------------------------------- */
 
-/* Returns 0 if the server `gone` can be removed, and otherwise an error code that `st` explains. It
- * must not be the last voter and, unless `force` is true, a majority of the remaining voters must
- * be reachable. */
+/* Checks that the server `gone` can be removed. It must not be the last voter. Unless `force` is
+ * true, a majority of the remaining voters must also be reachable. Returns 0, or an error code that
+ * `st` explains. */
 static int check_quorum(struct cluster *c, const struct raft_server *gone, bool force,
                         struct cluster_change_state *st)
 {
@@ -278,7 +278,8 @@ static void format_command(const struct member_op *op, char *out, size_t cap)
     }
 }
 
-/* Starts the requested membership change `a` by proposing it in the membership record. */
+/* Starts the membership change that the request `a` describes. It stores the change in `op` and
+ * proposes `op` as a log entry. */
 static void begin_operation(struct cluster *c, struct member_op *op, const struct wire_change *a,
                             struct cluster_change_state *st)
 {
@@ -333,6 +334,9 @@ static int check_change(struct cluster *c, const struct wire_change *a, const ch
     }
 }
 
+/* Handles the request `a` on the leader: starts, polls or cancels a membership change, a leadership
+ * transfer or a test commit, and reports the progress in `st`. The stage stays STAGE_ASKING if this
+ * node is not a ready leader. */
 void member_respond(struct cluster *c, const struct wire_change *a, struct cluster_change_state *st)
 {
     struct member_op op;

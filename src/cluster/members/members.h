@@ -21,8 +21,9 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
 void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r);
 
 bool bootstrap_is_founder(const struct cluster *c);
-/* Returns true if the peer can be part of the initial configuration. It must be listed and
- * connected, have the same node list, and be either empty or promised to this node. */
+/* Returns true if the peer can be part of the new cluster's initial configuration. The peer must be
+ * in the profile's node list, be connected, and have the same node list. It must also have no
+ * cluster yet, and must not have agreed to join one that another node is creating. */
 bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p);
 
 /* ---- Explaining what a bootstrapping node is waiting for (bootstrap_status.c) ---------------- */
@@ -55,14 +56,16 @@ enum member_failure {
     MEMBER_DONE,
     MEMBER_FAILED, /* The change failed and left the voters unchanged. */
     MEMBER_CANCELED,
-    /* A replacement timed out after one of its two steps. The text says how to finish it. */
+    /* The replacement of a node timed out after only one of its two steps, adding and removing. The
+     * result's text says how to finish it. */
     MEMBER_HALF_DONE,
 };
 
 struct member_op {
     uint8_t kind, step;       /* An enum change_kind and an enum member_step. */
     uint64_t id, deadline_ms; /* The deadline is in cluster time (see member_time()). */
-    /* IDs of the node to add and of the node to remove, where the kind of change has them. */
+    /* IDs of the node to add and of the node to remove. An ID is 0 if the change has no such
+     * node. */
     uint64_t node_id, old_id;
     char address[ADDRESS_BYTES_MAX + 1], old[ADDRESS_BYTES_MAX + 1];
     /* In MEMBER_UNDOING, the result to record once the change is undone. */

@@ -6,9 +6,11 @@
 #include "cluster/core/peers.h"
 
 enum bootstrap_state {
-    BOOTSTRAP_WAIT,     /* This node is empty and waits for the founder or an existing cluster. */
-    BOOTSTRAP_GATHER,   /* This node is the founder and waits for the listed nodes. */
-    BOOTSTRAP_ASK,      /* This node is the founder, has a cluster ID and waits for promises. */
+    /* This node has no cluster, and waits until one is created or an existing one contacts it. */
+    BOOTSTRAP_WAIT,
+    BOOTSTRAP_GATHER, /* This node will create the cluster, and waits for the other listed nodes. */
+    /* This node has generated the cluster ID, and waits for the others to agree to join. */
+    BOOTSTRAP_ASK,
     BOOTSTRAP_PROMISED, /* This node has promised to join and waits for the initial configuration.
                          */
     BOOTSTRAP_STRANGER, /* A cluster exists, but this node is not one of its members. */
@@ -40,11 +42,14 @@ struct members_state {
     bool due;              /* member_run() must check the membership change again. */
     bool paused_for_test;  /* Set by tests to keep member_run() from doing anything. */
     uint64_t record_index; /* Log index of the last membership record that this node proposed. */
-    /* ID and deadline of the change to which timeout_at_ms belongs. */
+    /* ID and deadline of the membership change for which timeout_at_ms was computed. */
     uint64_t timed_id, timed_deadline_ms;
-    uint64_t timeout_at_ms;   /* Monotonic time at which that change times out at the latest. */
-    uint64_t round_change_id; /* ID of the change to which the catch-up round below belongs. */
-    /* Target index and start time of the learner's current catch-up round. */
+    /* Monotonic time at which the running membership change times out at the latest. */
+    uint64_t timeout_at_ms;
+    /* ID of the membership change to which round_goal and round_began_ms belong. */
+    uint64_t round_change_id;
+    /* The log index that the new node must reach next while it catches up, and the time at which
+     * that goal was set. */
     uint64_t round_goal, round_began_ms;
 };
 

@@ -23,8 +23,9 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Checks whether this node's log has the leader's announced commit index as an entry of the
- * leader's own term. If so, the node may serve local reads once it has applied that index. */
+/* Checks whether the commit index that the leader announced is in this node's log, with the
+ * leader's current term. If so, it records (in `learned`) that the node may serve local reads once
+ * it has applied that index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -50,6 +51,7 @@ void caught_up_as_leader(struct cluster *c)
 
 void caught_up_reset(struct cluster *c) { c->driver_state->learned = false; }
 
+/* Returns the milliseconds since this node last knew that it had applied all committed entries. */
 uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
@@ -62,6 +64,8 @@ uint64_t caught_up_age_ms(const struct cluster *c)
     return now_ms(c) - at;
 }
 
+/* Returns true if, since startup, this node has learned a commit index from a leader (`learned`)
+ * and has applied it. */
 bool has_caught_up(const struct cluster *c)
 {
     return c->driver_state->learned && c->applied >= c->driver_state->learned_index &&

@@ -26,8 +26,8 @@ static void on_timer(void *arg)
         return;
     }
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* Skip a follower that has held-back entries, because that message will carry the commit
-         * index. */
+        /* Skip a follower whose next entries are waiting to be sent as a batch, because that
+         * message will carry the commit index. */
         if (p->member && p->commit_sent < c->commit && p->pace.held.n_entries == 0) {
             p->commit_sent = c->commit;
             struct buf b = BUF_INIT;
@@ -61,6 +61,8 @@ void commit_advanced(struct cluster *c)
     }
 }
 
+/* Advances this follower's commit index to the `index` that its leader has announced, but only as
+ * far as its log is known to match the leader's. */
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index)
 {
     if (!raft_is_running(c) || c->installing || c->raft.state != RAFT_FOLLOWER ||

@@ -61,30 +61,33 @@ uint64_t appends_age_ms(const struct cluster *c);
 uint64_t appends_oldest(const struct cluster *c);
 /* Returns the total size of all pending appends. */
 uint64_t appends_bytes(const struct cluster *c);
-/* Ensures that no pending append is reported to libraft, because its log has been discarded. */
+/* Ensures that libraft is not told when the pending journal appends complete. Call this when
+ * libraft has discarded its log. */
 void appends_invalidate(struct cluster *c);
 
 /* ---- Batching messages to followers that a commit does not need (pacing.c) ------------------- */
 
-/* Under continuous load, a paced follower receives a message at this interval. */
+/* Under continuous load, a follower that is not needed for commits receives its entries in one
+ * message at this interval. */
 #define PACE_MS      10
-/* Held-back entries are sent once no new entry has arrived for this long. If the fastest follower
- * stops responding, one commit is delayed by this time, or by up to PACE_MS under continuous
- * load. */
+/* Entries that are being delayed for batching are sent once no new entry has arrived for this long.
+ * If the fastest follower stops responding, one commit is delayed by this time, or by up to PACE_MS
+ * under continuous load. */
 #define PACE_LULL_MS 3
 
 int pacing_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
 void pacing_close(struct cluster *c);
-/* Sends one of libraft's messages, either now or within PACE_MS. `stale` is passed on to
- * send_message(). */
+/* Sends one of libraft's messages, either now or within PACE_MS. `stale` is true if the message
+ * responds to one from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
-/* Sends all held-back entries. Call this before removing entries from the log. */
+/* Sends all entries that are being delayed for batching. Call this before removing entries from the
+ * log. */
 void pacing_flush(struct cluster *c);
 /* Records that a follower has stored the log up to `index`. Call this before libraft sees the
  * follower's response. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
-/* Suspends pacing for a follower for a while, because it has clients that are waiting for it to
- * apply entries. */
+/* Sends entries to this follower without delay for a while, because it has clients that are waiting
+ * for it to apply them. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 
 /* ---- Whether this node has caught up since startup (caught_up.c) ----------------------------- */

@@ -22,12 +22,12 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/raft_state.h"
 
-/* Entries are not held back beyond these limits, because they are then worth a message and a disk
- * write of their own. */
+/* The entries that are delayed for a follower are sent once they reach one of these limits, because
+ * they are then worth a message and a disk write of their own. */
 #define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
-/* Pacing is suspended this long after a follower forwards a request, because more are likely to
- * follow. */
+/* After a follower forwards a request, its entries are sent without delay for this long, because
+ * more requests are likely to follow. */
 #define CLIENTS_MS       1000
 
 /* Returns the last log index that a follower is known to have stored, or 0 if this node is not the
@@ -58,7 +58,8 @@ static bool is_needed_for_commit(const struct cluster *c, const struct cluster_p
     return votes <= voters_count(c) / 2;
 }
 
-/* Sends the entries that are held back for a follower, if there are any. */
+/* Sends the log entries that have been delayed for a follower (p->pace.held) as one message, if
+ * there are any. */
 static void send_held(struct cluster *c, struct cluster_peer *p)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
@@ -86,8 +87,9 @@ static size_t entries_bytes(const struct cluster *c, const struct raft_append_en
     return bytes;
 }
 
-/* Adds the entries of `a` to the range that is held back for a follower. If they cannot extend that
- * range, the old range is sent first. */
+/* Adds the entries of `a` to the range of entries that wait to be sent to a follower as one
+ * message. If they cannot extend that range, the waiting entries are sent first and a new range
+ * begins. */
 static void hold_entries(struct cluster *c, struct cluster_peer *p,
                          const struct raft_append_entries *a)
 {
@@ -132,6 +134,7 @@ static void arm_timer(struct cluster *c)
     }
 }
 
+/* Sends every follower the log entries that have been delayed for batching. */
 void pacing_flush(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -141,6 +144,9 @@ void pacing_flush(struct cluster *c)
 
 static void on_timer(void *cluster) { pacing_flush(cluster); }
 
+/* Sends one of libraft's messages. Log entries for a follower that is not needed for a commit may
+ * be delayed, so that they are sent as one larger message. `stale` is true if the message responds
+ * to one from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct cluster_peer *p = cluster_is_leader(c) ? peer_find(c, m->server_address) : NULL;

@@ -45,8 +45,8 @@ static void on_append_durable(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Shortens the pending appends so that they no longer cover `index` or later entries (invariant
- * AP2). */
+/* Shortens the pending journal appends so that they no longer cover `index` or later entries.
+ * libraft is then not told that the truncated entries are durable (invariant AP2). */
 static void cut_appends(struct cluster *c, uint64_t index)
 {
     for (struct append *a = c->driver_state->appends.first; a != NULL; a = a->next) {
@@ -58,6 +58,8 @@ static void cut_appends(struct cluster *c, uint64_t index)
     }
 }
 
+/* Appends `n` entries to the in-memory log and the journal, replacing any existing entries from
+ * `index` on. libraft is told later when they are durable. */
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n)
 {
     struct driver_state *state = c->driver_state;
@@ -118,6 +120,6 @@ uint64_t appends_oldest(const struct cluster *c)
 
 uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstored_bytes; }
 
-/* Prevents the pending journal appends from being reported to libraft, because its log has been
- * discarded. */
+/* Ensures that libraft is not told when the pending journal appends complete. It is called when
+ * libraft has discarded its log. */
 void appends_invalidate(struct cluster *c) { cut_appends(c, 0); }

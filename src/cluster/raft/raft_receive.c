@@ -31,7 +31,8 @@
 #include "cluster/raft/raft_state.h"
 #include "cluster/wire/raft_message.h"
 
-/* Each election adds one to the term, so a jump of four billion indicates corruption. */
+/* A message is dropped if its term is more than this above the node's own term. Each election adds
+ * only one to the term, so a jump of four billion indicates corruption. */
 #define TERM_JUMP_MAX   (UINT64_C(1) << 32)
 /* Limits how often invalid messages are logged, because a faulty peer tends to send many. */
 #define REJECTED_LOG_MS 10000
@@ -50,10 +51,10 @@ static uint64_t message_term(const struct raft_message *m)
     }
 }
 
-/* Removes the already committed entries from an incoming AppendEntries if it starts in the part of
- * the log that this node has compacted (invariant R4). This is safe because committed entries are
- * identical on all nodes. It is needed because libraft knows the term of the entry just before its
- * log only if the snapshot ends there. */
+/* Removes the already committed entries from an incoming AppendEntries if the message starts in the
+ * part of the log that this node has compacted (invariant R4). libraft could not match such a
+ * message, because it no longer knows the terms of compacted entries, except for the snapshot's
+ * last entry. Skipping committed entries is safe because they are identical on all nodes. */
 static void skip_compacted_entries(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
@@ -76,8 +77,8 @@ static void skip_compacted_entries(struct cluster *c, struct raft_append_entries
     a->prev_log_term = log_cache_term(&c->log, anchor);
 }
 
-/* Returns true if this node is a candidate that is waiting for this kind of vote result. libraft
- * reads its candidate state even when it is not a candidate, so a late pre-vote result could
+/* Returns true if this node is a candidate and `r` belongs to its current election phase (pre-vote
+ * or vote). libraft does not check that it is still a candidate, so a late pre-vote result could
  * otherwise raise the term of a follower that already has a leader. */
 static bool vote_result_is_expected(const struct cluster *c,
                                     const struct raft_request_vote_result *r)
@@ -96,8 +97,10 @@ static bool should_ignore_rejection(const struct cluster *c, const struct cluste
             rejected <= match);
 }
 
-/* Rewrites a follower's AppendEntries result where libraft would mishandle it (invariants R2, R6
- * and R7). */
+/* Rewrites a follower's AppendEntries result where libraft would mishandle it. A rejection is
+ * hidden if it is outdated or a snapshot is being sent (invariants R2 and R6). If libraft still
+ * waits for a snapshot whose transfer has ended, the rejection is changed to refer to that
+ * snapshot, p->install_index (invariant R7). */
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
@@ -194,12 +197,13 @@ static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
     return true;
 }
 
-/* Passes one message to libraft. For a RequestVote, the node temporarily counts as a voter, which
- * is safe because the candidate decides which votes count (invariant R5).
+/* Passes one message to libraft. While libraft handles a RequestVote, this node counts as a voter
+ * even if it is a learner or has an empty log. That is safe because the candidate decides which
+ * votes count (invariant R5).
  *
- * libraft forgets a failed leader only when it starts an election, which it does not do as a
- * learner or while an append is pending. It would then reject all candidates, so this function
- * clears a leader that has been silent for an election timeout. */
+ * libraft rejects all candidates while it knows a leader, and forgets a failed leader only when it
+ * starts an election. It starts none as a learner or while an append is pending. In those cases,
+ * this function makes libraft forget a leader that has been silent for an election timeout. */
 static int deliver_message(struct cluster *c, struct raft_message *m)
 {
     struct raft_event event = { .type = RAFT_RECEIVE };
@@ -222,7 +226,8 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
     return rv;
 }
 
-/* Passes a message to libraft, split before each configuration entry, and frees it. */
+/* Passes a message to libraft and frees it. An AppendEntries is first split so that each
+ * configuration entry starts a message of its own. */
 static void deliver_parts(struct cluster *c, struct raft_message *m)
 {
     struct raft_message part = *m, rest;

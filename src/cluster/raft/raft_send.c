@@ -57,6 +57,8 @@ static void on_vote_durable(void *arg, int status)
     }
 }
 
+/* Starts writing the current Raft term and vote to the journal. Outgoing messages are queued until
+ * that write is durable. */
 void persist_vote(struct cluster *c)
 {
     c->driver_state->votes_started++;
@@ -92,9 +94,9 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
     return true;
 }
 
-/* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves it uninitialized when
- * it responds to a message from an older term (`stale` is true), and may set it beyond the rejected
- * index. */
+/* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves the field
+ * uninitialized when it responds to a message from an older term (`stale` is true). It may also set
+ * the field beyond the rejected index. */
 static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {
@@ -116,6 +118,9 @@ static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_
     }
 }
 
+/* Encodes and sends one of libraft's messages, after correcting the fields that libraft fills in
+ * wrongly. `stale` is true if it responds to a message from an older term. An InstallSnapshot
+ * starts a snapshot transfer instead. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct driver_state *state = c->driver_state;

@@ -19,6 +19,7 @@ int driver_state_open(struct cluster *c)
     return c->driver_state != NULL && notice_open(c) == 0 ? pacing_open(c) : ERR_NOMEM;
 }
 
+/* Initializes libraft and configures its timeouts, but does not start it. */
 int driver_open(struct cluster *c, struct error *e)
 {
     struct driver_state *state = c->driver_state;
@@ -81,9 +82,10 @@ static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_
     return journal_set_vote_now(c->journal, *term, *vote, e);
 }
 
-/* Fills a RAFT_START event with the entries of the in-memory log. libraft frees the array and the
- * entries' batch if it fails to start, so it gets a new array and a dummy batch. On success it
- * keeps only terms and decoded configurations. */
+/* Fills a RAFT_START event with the entries of the in-memory log. If libraft fails to start, it
+ * frees the entry array and the block that each entry's `batch` points to. The event therefore gets
+ * a new array and a dummy block. On success, libraft keeps only terms and decoded
+ * configurations. */
 static int fill_start_entries(const struct cluster *c, struct raft_event *event)
 {
     size_t n = c->log.count;
@@ -110,6 +112,8 @@ static int fill_start_entries(const struct cluster *c, struct raft_event *event)
     return 0;
 }
 
+/* Starts libraft with the stored term and vote, and with the snapshot and log that have been loaded
+ * into `c`. */
 int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e)
 {
     if (advance_term_if_sole_voter(c, &term, &vote, e) != 0) {
@@ -117,7 +121,8 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     }
     struct raft_event event = { .type = RAFT_START };
     event.start.term = term;
-    /* In term 0, the vote field stores a bootstrap promise instead of a vote. */
+    /* In term 0, the stored vote is not a Raft vote. It names the node whose new cluster this node
+     * has agreed to join. */
     event.start.voted_for = term == 0 ? 0 : vote;
     struct raft_snapshot_metadata meta = { 0 };
     if (c->log.snapshot_index != 0) {

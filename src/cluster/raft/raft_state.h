@@ -54,9 +54,11 @@ struct driver_state {
     /* raft_timer.c */
     struct env_timer *timer;
     uint64_t timer_at; /* The deadline for which the timer is armed, or 0 if it is not armed. */
-    /* The timer fired late, and was already postponed once to read the sockets. */
+    /* The timer fired late, and the timeout has already been postponed once so that waiting
+     * messages could be read. */
     bool timer_was_late;
-    /* Time of the last RAFT_TIMEOUT event as the leader, or 0 if none. */
+    /* Time at which this node last passed a RAFT_TIMEOUT event to libraft as the leader, or 0 if it
+     * never has. */
     uint64_t leader_timeout_ms;
 
     /* busy_leader.c */
@@ -75,9 +77,11 @@ struct driver_state {
     uint64_t learned_index;
     /* The latest commit index that a leader announced, and that leader's term. */
     uint64_t leader_commit_index, leader_commit_term;
-    /* Everything that was committed at this time has been applied. It is 0 at first. */
+    /* This node has applied every entry that was committed at this monotonic time. The value is 0
+     * at first. */
     uint64_t current_ms;
-    /* Once goal_index is applied, the node is current as of goal_ms. */
+    /* goal_index is the commit index that a leader announced at time goal_ms. Once that index is
+     * applied, this node's state is current as of goal_ms. */
     uint64_t goal_index, goal_ms;
 };
 

@@ -104,9 +104,9 @@ static int run_step(struct cluster *c, struct raft_event *event)
         }
     }
     /* `update` must not be used below, because the following calls may step libraft again. Handle
-     * the state change before the commit index. A deposed leader must decide which of its batches
-     * committed from its own commit index, not from that of the leader that may have replaced
-     * them. */
+     * the state change before the commit index: a deposed leader must use its own commit index to
+     * decide which of its batches committed. The new leader's commit index may cover other entries
+     * that have replaced those batches. */
     if (c->raft.state != state->state_seen || c->raft.current_term != state->term_seen) {
         state_changed(c);
     }
@@ -119,6 +119,8 @@ static int run_step(struct cluster *c, struct raft_event *event)
     return 0;
 }
 
+/* Passes one event to libraft and performs the resulting writes and sends. Returns 0 or a libraft
+ * error code. */
 int driver_step(struct cluster *c, struct raft_event *event)
 {
     enum stage before = stage_enter(STAGE_ENCODE);
@@ -140,6 +142,8 @@ void driver_must_step(struct cluster *c, struct raft_event *event, const char *w
     driver_check(c, driver_step(c, event), what);
 }
 
+/* Submits one entry to the Raft log. Returns 0 and takes ownership of `payload`, which holds
+ * `data`, or returns a libraft error code. */
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len)
 {

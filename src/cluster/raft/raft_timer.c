@@ -15,6 +15,8 @@ static uint64_t timeout_at(const struct cluster *c)
     return c->raft.state == RAFT_LEADER && at < least ? least : at;
 }
 
+/* Starts the timer for libraft's next election or heartbeat deadline, unless it is already set to
+ * fire by then. */
 void timer_arm(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -56,7 +58,7 @@ static void vote_for_self_in_new_term(struct cluster *c)
 
 /* Returns true if the timer fired more than one heartbeat interval after `due`. Messages from peers
  * may still be unread in that case, so the caller lets the event loop read them before it reports a
- * timeout. It never returns true twice in a row, so the timeout is delayed only once. */
+ * timeout. This function never returns true twice in a row, so the timeout is delayed only once. */
 static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
 {
     struct driver_state *state = c->driver_state;

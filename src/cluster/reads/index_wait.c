@@ -40,6 +40,7 @@ static struct index_wait pop_wait(struct index_waits *h)
     return first;
 }
 
+/* Completes the requests that were waiting for a log index that has now been applied. */
 void index_waits_run(struct cluster *c)
 {
     struct index_waits *h = &c->reads_state->waits;
@@ -49,6 +50,7 @@ void index_waits_run(struct cluster *c)
     }
 }
 
+/* Fails the requests whose log index has not been applied by their deadline, with ERR_UNKNOWN. */
 void index_waits_expire(struct cluster *c, uint64_t now)
 {
     struct index_waits *h = &c->reads_state->waits;

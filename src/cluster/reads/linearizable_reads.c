@@ -25,8 +25,9 @@
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads_state.h"
 
-/* Sends the current round number to each voter that has not echoed it yet. Echoes from a majority
- * prove that this node is still the leader. */
+/* Asks each voter that has not responded in the current round to confirm this node's term. A voter
+ * confirms it by echoing the round number, and echoes from a majority prove that this node is still
+ * the leader. */
 static void send_round(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -150,6 +151,8 @@ void reads_run(struct cluster *c)
     }
 }
 
+/* Fails the reads that have timed out, and repeats unanswered requests to confirm this node's
+ * leadership. */
 void reads_tick(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -174,6 +177,8 @@ void reads_cancel(struct cluster *c)
     index_waits_cancel(c);
 }
 
+/* Starts a linearizable read. `cb` is called once this node has confirmed that it is still the
+ * leader and has applied all entries that were committed before this call. */
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     struct reads_state *state = c->reads_state;
@@ -190,7 +195,8 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
     w->cb = cb;
     w->arg = arg;
     w->term = c->raft.current_term;
-    /* The current round started before this read arrived (invariant RD1). */
+    /* Only the next round of leadership checks can confirm this read, because the current round
+     * started before the read arrived (invariant RD1). */
     w->round = state->round + 1;
     w->last_index = log_cache_last(&c->log);
     /* A leader that is not ready may not know the newest commit index, so the read waits for its

@@ -78,7 +78,8 @@ static void wait_until_applied(struct index_request *a, uint64_t index)
     cluster_wait_index(a->c, index, APPLY_TIMEOUT_MS, on_applied, a);
 }
 
-/* Continues a local request once this node has confirmed its own leadership, or has failed to. */
+/* Continues a read index request on the leader, once the leader has confirmed its leadership
+ * (`status` is 0) or has failed to. */
 static void on_own_read(void *arg, int status)
 {
     struct index_request *a = arg;
@@ -126,6 +127,7 @@ void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
     }
 }
 
+/* Retries or times out the requests for a read index that the leader has not answered yet. */
 void read_index_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -167,6 +169,8 @@ static void on_read_for_peer(void *arg, int status)
     mem_free(x);
 }
 
+/* Handles a follower's request for a read index, which is a log index that covers all acknowledged
+ * writes. The leader responds once it has confirmed its leadership. */
 void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t serial)
 {
     struct peer_index_request *x = cluster_is_leader(c) && p->member ? mem_zalloc(sizeof *x) : NULL;
@@ -180,6 +184,8 @@ void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t s
     cluster_read(c, on_read_for_peer, x);
 }
 
+/* Handles the leader's response to the read index request `serial`, by waiting until this node has
+ * applied `index`. */
 void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t serial,
                             uint64_t index)
 {

@@ -9,10 +9,12 @@ struct pending_read {
     struct pending_read *next;
     cluster_read_cb cb;
     void *arg;
-    uint64_t round; /* This round or a later one confirms leadership for the read. */
-    /* Committing a later entry than this in the same term also confirms leadership. */
+    uint64_t round; /* The first round of leadership checks that can confirm this read. */
+    /* The last log index when the read arrived. The commit of any later entry in the same term also
+     * confirms leadership for the read. */
     uint64_t last_index;
-    uint64_t index;       /* The commit index when the read arrived. It must be applied first. */
+    /* The commit index when the read arrived. The read waits until it is applied. */
+    uint64_t index;
     uint64_t deadline_ms; /* Monotonic time at which the read fails. */
     uint64_t term;
     bool confirmed;
@@ -26,7 +28,8 @@ struct index_wait {
 struct reads_state {
     /* linearizable_reads.c */
     QUEUE(struct pending_read) reads;
-    uint64_t round; /* Number of the newest confirmation round. */
+    /* Number of the newest round in which the voters were asked to confirm leadership. */
+    uint64_t round;
     uint64_t round_sent_ms;
     bool round_open;
 

@@ -83,8 +83,9 @@ struct siblings {
     unsigned count;
 };
 
-/* Counts the file `other` if its name differs from the new backup's only in digits, and remembers
- * the alphabetically first such name, which belongs to the oldest backup. */
+/* Handles one directory entry, `other`. If its name differs from the new backup's only in digits,
+ * it is counted as a backup of the same series. The alphabetically first such name is remembered as
+ * the oldest backup. */
 static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;

@@ -305,8 +305,8 @@ static void begin_local(void *arg, int status)
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
-/* Returns 0 if a local backup is possible, which requires a running member that is not
- * quarantined. */
+/* Returns 0 if this node can back up its own state without contacting the leader. That requires a
+ * running member that is not quarantined. */
 static int check_local(const struct cluster *c, struct error *e)
 {
     if (is_serving(c)) {
@@ -325,6 +325,8 @@ struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
     return b;
 }
 
+/* Requests the next piece of a backup, which is passed to `cb`. The first call also determines the
+ * log index that the backup must include, from the leader unless the backup is local. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg)
 {
     ASSERT(!b->busy && b->cb == NULL && (b->state == BACKUP_NEW || b->state == BACKUP_READING));

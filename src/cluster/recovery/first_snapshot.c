@@ -10,14 +10,17 @@
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal.h"
 
-/* No cluster commits this many entries per millisecond on average, so its index never overtakes the
- * clock. At this rate, indices stay within 14 digits until 2087, and lua-cjson prints those
+/* A restored cluster starts at this many log indices per millisecond since EPOCH_MS. No cluster
+ * commits that many entries per millisecond on average, so the result exceeds any index of the old
+ * cluster. At this rate, indices stay within 14 digits until 2087, and lua-cjson prints those
  * exactly. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
-/* If the clock is too far behind, the new index is this far beyond the last known one. */
+/* If the index derived from the clock is not above the last known log index, the restored cluster
+ * starts this far beyond the last known index. */
 #define FALLBACK_GAP    (UINT64_C(1) << 32)
-/* The store keeps indices in 48 bits, and the new cluster needs room to grow. */
+/* Limit on the first log index of a restored cluster. The store keeps indices in 48 bits, and the
+ * new cluster needs room to grow. */
 #define FIRST_INDEX_MAX (UINT64_C(1) << 47)
 
 /* Chooses the snapshot's log index, which is derived from the wall clock and is always above
@@ -82,7 +85,8 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
     int rc = choose_index(env, o->last_index, index, e);
     rc = rc != 0 ? rc : put_configuration(o, *index, &meta, e);
     if (rc == 0) {
-        /* An empty group advances the store's index, so that reads report the new index too. */
+        /* Commit an empty group of transactions to advance the store's index, so that reads report
+         * the new index too. */
         store_group_begin(o->store, store_time_ms(o->store), *index);
         store_group_seal(o->store);
         store_group_commit(o->store);

@@ -48,8 +48,8 @@ static void store_conf(struct cluster_inspection *out, uint64_t index, const voi
 }
 
 /* Loads a snapshot into *store. Unless `conf_of` is NULL, the snapshot's Raft configuration is
- * stored there. If the snapshot is damaged, this records the damage in `in`, leaves *store NULL and
- * returns 0. */
+ * stored in `conf_of`. If the snapshot is damaged, this records the damage in `in`, leaves *store
+ * NULL and returns 0. */
 static int load_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                          struct store **store, struct cluster_inspection *conf_of, struct error *e)
 {
@@ -138,9 +138,9 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
     return rc;
 }
 
-/* Loads the state from which the replay starts. That is an empty store if the log is complete, and
- * otherwise the oldest intact snapshot that the log continues from. *next is set to the position of
- * the following snapshot. */
+/* Loads the state from which the log is replayed. That is an empty store if the log starts at entry
+ * 1, and otherwise the oldest intact snapshot that the log continues from. *next is set to the
+ * position in in->snapshots of the snapshot after the loaded one. */
 static int load_starting_state(struct journal_inspection *in, struct cluster_inspection *out,
                                size_t *next, struct error *e)
 {

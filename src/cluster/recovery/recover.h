@@ -41,9 +41,9 @@ struct recover_result {
     int status;                       /* 0, or the code of `error`. */
     struct error error;
 };
-/* Rewrites the data directory that `facts` describes. If *pending is set, which it always is on
- * success, the caller must run the event loop until `done` is called. `result` must stay valid
- * until then, and holds the outcome. */
+/* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
+ * true if work continues asynchronously, as it always does on success. The caller must then run the
+ * event loop until `done` is called. `result` must stay valid until then, and holds the outcome. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e);

@@ -14,6 +14,8 @@ void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluste
     *out = (struct cluster_replay){ id.index, id.term, c->applied };
 }
 
+/* Appends about `bytes` bytes of the committed command entries after index *at to `out`, and
+ * advances *at. Returns ERR_NOTFOUND if those entries have been compacted. */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out)
 {
@@ -51,7 +53,9 @@ struct state_job {
 /* The snapshot is loaded in pieces of this size, each of which takes a few dozen microseconds. */
 #define PIECE_BYTES (16 * 1024)
 
-/* Feeds the snapshot file to `loader`. `piece` is a scratch buffer of PIECE_BYTES. */
+/* Reads the snapshot file that s->from identifies, and passes it to `loader` piece by piece.
+ * `piece` is a scratch buffer of PIECE_BYTES. This runs on a background thread, and rest() lets
+ * that thread sleep between pieces so that it does not slow down requests. */
 static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8_t *piece)
 {
     struct journal_snapshot_reader *r = NULL;
@@ -103,6 +107,8 @@ static void on_job_done(struct env_job *job)
     mem_free(s);
 }
 
+/* Loads the snapshot that `r` identifies into a new store on a background thread, and passes that
+ * store to `cb`. */
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg)
 {
@@ -122,7 +128,7 @@ void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, clu
 
 struct replay_reader {
     struct env_job job;
-    struct cluster *c; /* Set while a read is pending. */
+    struct cluster *c; /* The cluster while a read is pending, and NULL otherwise. */
     struct cluster_replay from;
     struct journal_snapshot_reader *file;
     replay_reader_cb cb;

@@ -13,8 +13,9 @@ struct cluster_replay {
     uint64_t snapshot_index, snapshot_term;
     uint64_t commit;
 };
-/* Selects the newest snapshot at or before `index`, or else the oldest one. Pass 0 to replay the
- * whole window, and UINT64_MAX to reach the current state quickly. */
+/* Chooses the snapshot from which a replay starts: the newest one at or before log index `index`,
+ * or else the oldest one. Pass 0 to replay all requests that are kept, and UINT64_MAX to reach the
+ * current state quickly. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out);
 
 /* Appends about `bytes` bytes of committed commands after index *at to `out`, and advances *at.
@@ -31,13 +32,16 @@ typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg);
 
-/* Reads the selected snapshot in parts, which store_load_feed() accepts. */
+/* Reads the snapshot that cluster_replay_begin() has chosen, in parts that can be passed to
+ * store_load_feed(). */
 struct replay_reader;
-/* Receives one part on the event loop, never from inside a call. `bytes` is empty at the end and
- * after an error, and is valid only during the call. e->code is 0 unless the read failed. */
+/* Receives one part of the snapshot. It runs on the event loop, never from inside
+ * replay_reader_next(). `bytes` is empty at the end and after an error, and is valid only during
+ * the callback. e->code is 0 unless the read failed. */
 typedef void (*replay_reader_cb)(void *arg, struct span bytes, const struct error *e);
 struct replay_reader *replay_reader_new(const struct cluster_replay *r);
-/* Reads the next part and calls `cb` exactly once. Wait for it before calling this again. */
+/* Reads the next part of the snapshot and calls `cb` exactly once. Wait for `cb` before calling
+ * this again. */
 void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg);
 /* Frees the reader, which may be NULL, as soon as no read is pending. */
 void replay_reader_free(struct replay_reader *r);

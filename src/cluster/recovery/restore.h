@@ -19,9 +19,9 @@ struct restore_result {
 
 struct restore; /* A restore that is waiting for its journal to close. */
 
-/* Performs a restore up to the final rename, blocking. If *out is set, the caller must run the
- * event loop until `closed` is called. It must then call restore_finish() if this function returned
- * 0, or restore_abandon() otherwise. */
+/* Performs all steps of a restore except the final rename. The call blocks. If *out is set, the
+ * caller must run the event loop until `closed` is called. The caller must then call
+ * restore_finish() if this function returned 0, or restore_abandon() otherwise. */
 int restore_write(struct env *env, const char *file, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);

@@ -15,8 +15,8 @@ void snapshot_run(struct cluster *c); /* Starts a snapshot if one is due or has 
 void snapshot_abandon(struct cluster *c);
 
 /* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
- * damaged, in which case the newest snapshot is rewritten. Returns false for a temporary error,
- * such as a lack of memory or file descriptors. */
+ * damaged or missing. If that file is the newest snapshot, it will be written again. Returns false
+ * for a temporary error, such as a lack of memory or file descriptors. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e);
 /* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c);
@@ -29,13 +29,17 @@ int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct er
 
 /* ---- Older snapshots from which requests can be replayed (replay_window.c) ------------------- */
 
-/* Chooses the older snapshots to keep at startup, after the log has been loaded. */
+/* Chooses which older snapshots to keep for replaying past requests. Call it at startup, after the
+ * log has been loaded. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec);
-/* Chooses the older snapshots to keep when a new snapshot of entry `index` begins. */
+/* Chooses again which older snapshots to keep for replaying past requests. Call it when a new
+ * snapshot of entry `index` begins. */
 void replay_window_advance(struct cluster *c, uint64_t index);
-/* Returns whether a whole window has passed since the last snapshot. */
+/* Returns true if replay_window_ms has passed since the last snapshot began or the node started, so
+ * that a new snapshot is due. */
 bool replay_window_wants_snapshot(const struct cluster *c);
-/* Returns the newest usable snapshot at or before `index`, or else the oldest usable one. */
+/* Returns the snapshot from which a replay should start: the newest one at or before `index`, or
+ * else the oldest one. It considers only snapshots whose following entries are still in the log. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
@@ -55,8 +59,8 @@ void snapshot_send_abort_all(struct cluster *c, const char *why);
 void snapshot_send_stop_leading(struct cluster *c);
 
 bool snapshot_send_active(const struct cluster *c);
-/* Returns the acknowledged and total bytes of the transfer to `p`. Both are 0 if there is no
- * transfer. */
+/* Sets *sent to the bytes of the snapshot that `p` has acknowledged, and *total to the snapshot's
+ * size. Both are 0 if no snapshot is being sent to `p`. */
 void snapshot_send_progress(const struct cluster_peer *p, uint64_t *sent, uint64_t *total);
 
 /* ---- Receiving and installing the leader's snapshot (snapshot_receive.c) --------------------- */

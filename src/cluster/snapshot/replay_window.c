@@ -1,9 +1,10 @@
 /* Keeps older snapshots, and the log after them, so that recent requests can still be replayed
- * after a new snapshot has been written.
+ * after a new snapshot has been written. The replay window is the period for which requests stay
+ * available (replay_window_ms).
  *
- * Two older snapshots are enough, however often backups are taken. The first precedes the whole
- * window, and the second takes its place once it is old enough itself. Index 0 stands for the empty
- * state of a new cluster, which needs no file. */
+ * Two older snapshots are enough, however often backups are taken. The first is older than the
+ * whole window. The second replaces the first once it is older than the window too. Index 0 stands
+ * for the empty state of a new cluster, which needs no file. */
 #include <raft.h>
 #include <stdlib.h>
 
@@ -23,15 +24,16 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
-/* Returns whether the log continues directly after a snapshot. */
+/* Returns true if the in-memory log has the entries that directly follow the snapshot `id`, so that
+ * they can be replayed from it. */
 static bool log_follows(const struct cluster *c, struct snapshot_id id)
 {
     const struct log_entry *e = log_cache_get(&c->log, id.index);
     return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
 }
 
-/* Returns the lowest log index such that the entries after it, up to `last`, fit into the size
- * limit of the replay window. */
+/* Returns the lowest log index such that the entries after it, up to `last`, fit within
+ * cluster_replay_bytes(), the size limit of the log that is kept for replays. */
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
@@ -44,7 +46,8 @@ static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
     return last;
 }
 
-/* Returns whether every request up to log entry `index` is older than the replay window. */
+/* Returns true if every request up to log entry `index` is older than replay_window_ms, and so no
+ * longer needs to be available for replay. */
 static bool precedes_window(const struct cluster *c, uint64_t index)
 {
     for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {
@@ -64,8 +67,10 @@ static int compare_indexes(const void *a, const void *b)
     return x->index < y->index ? -1 : x->index > y->index;
 }
 
-/* Chooses which of `count` snapshots to keep beside the one at index `newest`, and protects their
- * files from deletion. It keeps none if the disk is nearly full. It sorts `ids`. */
+/* Chooses which older snapshots to keep so that past requests can be replayed, and protects their
+ * files from deletion. The candidates are the `count` snapshots in `ids`, which this function may
+ * sort. `newest` is the index of the newest snapshot, which is kept anyway. No older snapshot is
+ * kept if the disk is nearly full. */
 static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t count,
                              uint64_t newest)
 {
@@ -91,6 +96,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
     journal_keep_snapshots(c->journal, state->older, state->older_count);
 }
 
+/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. ids[0]
+ * stands for the empty state before entry 1. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 {
     struct snapshot_id ids[JOURNAL_SNAPSHOTS_LISTED + 1] = { { 0, 0 } };
@@ -101,6 +108,8 @@ void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
     c->snapshot_state->began_ms = now_ms(c);
 }
 
+/* Chooses which of the existing snapshots to keep for replaying past requests, when a new snapshot
+ * of entry `index` begins. */
 void replay_window_advance(struct cluster *c, uint64_t index)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -120,6 +129,8 @@ bool replay_window_wants_snapshot(const struct cluster *c)
            now_ms(c) - c->snapshot_state->began_ms >= c->o.replay_window_ms;
 }
 
+/* Returns the snapshot from which to replay past requests: the newest usable one at or before
+ * `index`, or else the oldest usable one. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index)
 {
     const struct snapshot_state *state = c->snapshot_state;

@@ -37,10 +37,11 @@
 #include "cluster/raft/driver.h"
 #include "cluster/snapshot/snapshot_state.h"
 
-#define CHUNKS_MAX    8 /* Size of the chunk queue. The sender keeps at most 4 chunks in flight. */
+/* Number of received chunks that can be queued. The sender keeps at most 4 in flight. */
+#define CHUNKS_MAX    8
 #define STALL_MS      20000
-/* Interval for repeating an acknowledgement during slow work. It is well below the sender's timeout
- * in snapshot_send.c. */
+/* While this node is busy with a chunk, it repeats its last acknowledgement at this interval so
+ * that the sender does not time out. The interval is well below STALL_MS in snapshot_send.c. */
 #define REPEAT_ACK_MS 3000
 /* Limits how often failed transfers are logged, because the leader keeps retrying while the disk is
  * full. */
@@ -244,8 +245,9 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void process_next_chunk(struct snapshot_receiving *r);
 
-/* Called when either the file writer or the loader has finished with a chunk. Once both have, it
- * acknowledges the chunk or completes the transfer. */
+/* Continues an incoming snapshot after a chunk has been either written to the file or parsed into
+ * the new store. Once both are done, it acknowledges the chunk, or finishes the file if that was
+ * the last chunk. */
 static void on_step_done(struct snapshot_receiving *r)
 {
     struct cluster *c = r->c;
@@ -285,8 +287,8 @@ static void on_written(void *arg, int status)
     on_step_done(r);
 }
 
-/* Passes the current chunk to the loader, or verifies the store after the last one. This runs on a
- * background thread. */
+/* Parses the current chunk of an incoming snapshot into the new store. After the last chunk, it
+ * completes and verifies that store instead. This runs on a background thread. */
 static void run_feed(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
@@ -299,7 +301,7 @@ static void run_feed(struct env_job *job)
         rv = store_load_feed(r->loader, r->feed.data, r->feed.len, &r->error);
     }
     if (rv != 0) {
-        /* Report the failure through this flag, because only the event loop thread may write
+        /* Report the failure through r->feed.failed, because only the event loop thread may write
          * r->status. */
         r->feed.failed = true;
     }
@@ -387,6 +389,8 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
     process_next_chunk(r);
 }
 
+/* Starts receiving the snapshot that a leader has announced, in place of any current transfer. The
+ * snapshot is rejected if it is outdated or this node cannot install it now. */
 void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
                             const struct wire_snapshot *s)
 {
@@ -431,6 +435,8 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
              (unsigned long long)s->index, (unsigned long long)s->bytes, p->address);
 }
 
+/* Repeats the last acknowledgement while this node is busy with an incoming snapshot, and otherwise
+ * fails the transfer if its sender has gone silent. */
 void snapshot_receive_tick(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;

@@ -233,6 +233,8 @@ static void start_job(struct snapshot_sending *s)
 
 /* ---- From libraft and from the follower ---------------------------------------------- */
 
+/* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes, unless a
+ * transfer to that follower is running or cannot start now. */
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
@@ -259,6 +261,8 @@ void snapshot_send_start(struct cluster *c, const struct raft_message *m)
     start_job(s);
 }
 
+/* Handles a follower's acknowledgement of `offset` bytes of the snapshot that is being sent to it.
+ * `state`, an enum snap_ack, says whether the transfer continues, is complete or has failed. */
 void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t transfer,
                        uint64_t offset, uint64_t state)
 {

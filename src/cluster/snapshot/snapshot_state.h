@@ -23,9 +23,11 @@ struct snapshot_state {
     uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */
 
     /* replay_window.c */
-    struct snapshot_id older[JOURNAL_OLDER_SNAPSHOTS]; /* Oldest first. */
+    /* Older snapshots that are kept for replays, oldest first. */
+    struct snapshot_id older[JOURNAL_OLDER_SNAPSHOTS];
     size_t older_count;
-    uint64_t began_ms; /* Monotonic time at which the last snapshot or the node started. */
+    /* Monotonic time at which the last snapshot began, or the node's start time if none has. */
+    uint64_t began_ms;
 
     /* snapshot_receive.c */
     struct snapshot_receiving *receiving;

@@ -35,8 +35,9 @@
 /* Bytes of the store that are encoded per event loop iteration. This takes well under a
  * millisecond. */
 #define SLICE_BYTES        (128 * 1024)
-/* At least this much log is kept before a snapshot's index, so that a follower can catch up without
- * a snapshot after a short outage. */
+/* When the log is compacted after a snapshot, about this many bytes of the entries that the
+ * snapshot covers are kept, or more. A follower can then catch up from the log after a short
+ * outage. This minimum does not apply if snapshot_bytes is set. */
 #define TRAILING_BYTES_MIN (1024 * 1024)
 #define TRIGGER_BYTES      (64ull * 1024 * 1024)
 /* Delay before a failed or damaged snapshot is written again, so that a broken or full disk is not
@@ -90,7 +91,7 @@ static void taking_free(struct snapshot_taking *s)
 
 /* Returns the last log index to remove after a snapshot at `index`. The entries that remain before
  * `index` total about an eighth of the log size that triggers a snapshot. The entry at `index`
- * always remains, and so does the replay window. */
+ * always remains, and so do all entries after the oldest snapshot that is kept for replays. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
@@ -320,7 +321,8 @@ bool snapshot_is_damaged(const struct cluster *c)
 }
 
 /* Handles an error from reading the snapshot at `index`. Returns true if the file is damaged or
- * missing, in which case the newest snapshot is rewritten, and false for a temporary error. */
+ * missing, and false for a temporary error. If the damaged file is the newest snapshot, this marks
+ * it to be written again. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e)
 {
     if (status != ERR_CORRUPT && status != ERR_IO && status != ERR_NOTFOUND) {
@@ -333,6 +335,8 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
     return true;
 }
 
+/* Starts a snapshot if a caller has requested one, the log has grown enough, the last snapshot is
+ * too old, or its file is damaged. */
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;

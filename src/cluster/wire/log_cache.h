@@ -20,12 +20,14 @@ struct log_payload {
     void *base;
 };
 
-/* These two functions take ownership of a block of memory and return a payload with one reference.
- * They abort the process if memory runs out, because the log cannot skip an entry. */
+/* Takes ownership of a block from raft_malloc(), and returns it as a payload with one reference.
+ * payload_of_buf() does the same for a buffer's memory. Both abort the process if memory runs out,
+ * because the log cannot skip an entry. */
 struct log_payload *payload_of_raft(void *base);
-struct log_payload *payload_of_buf(struct buf *b); /* Leaves `b` empty. */
+/* Takes over the memory of `b`, and leaves `b` empty. */
+struct log_payload *payload_of_buf(struct buf *b);
 struct log_payload *payload_ref(struct log_payload *p);
-void payload_unref(struct log_payload *p); /* Accepts NULL. */
+void payload_unref(struct log_payload *p); /* Releases one reference. `p` may be NULL. */
 
 struct log_entry {
     uint64_t term;

@@ -14,12 +14,14 @@
 enum wire_kind {
     WIRE_HELLO = 1,           /* The sender's identity and state, for bootstrapping and joining. */
     WIRE_PROMISE_REQUEST = 2, /* The bootstrapping node requests a promise to join its cluster. */
-    WIRE_PROMISE = 3,         /* The sender has stored that promise durably. */
-    WIRE_CONFIG = 4,          /* The initial configuration, which is identical for all nodes. */
-    WIRE_CLOCK = 5,           /* The sender's wall clock time. */
-    WIRE_ROUND = 6,           /* The leader asks a follower to confirm its term, for a read. */
-    WIRE_ECHO = 7,            /* The follower's confirmation of a WIRE_ROUND. */
-    /* Gives the sender's digest before an index, and requests the receiver's. */
+    /* The sender has durably stored its promise to join the receiver's cluster. */
+    WIRE_PROMISE = 3,
+    WIRE_CONFIG = 4, /* The initial configuration, which is identical for all nodes. */
+    WIRE_CLOCK = 5,  /* The sender's wall clock time. */
+    WIRE_ROUND = 6,  /* The leader asks a follower to confirm its term, for a read. */
+    WIRE_ECHO = 7,   /* The follower's confirmation of a WIRE_ROUND. */
+    /* Carries the hash of the sender's state before a log index, and requests the receiver's hash
+     * for the same index. */
     WIRE_DIGEST_REQUEST = 8,
     WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
     WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */

@@ -27,8 +27,9 @@
     (FRAME_BYTES_MAX - 1024 - APPEND_HEAD_BYTES - MESSAGE_ENTRIES_MAX * ENTRY_HEAD_BYTES)
 _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits into a frame");
 
-#define FLAG_A 1 /* Encodes disrupt_leader in a request and vote_granted in a result. */
-#define FLAG_B 2 /* Encodes pre_vote. */
+/* Bit for disrupt_leader in a vote request, and for vote_granted in a vote result. */
+#define FLAG_A 1
+#define FLAG_B 2 /* Bit for pre_vote in a vote request or result. */
 
 /* The `version` value that libraft sets in each type of message. */
 #define VERSION_REQUEST_VOTE   2

@@ -25,8 +25,8 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* No real cluster holds this many elections, so a higher term means corruption or an attack
- * (workaround 11 in docs/internals/raft.md). */
+/* The highest Raft term that a message may carry. No real cluster holds this many elections, so a
+ * higher term means corruption or an attack (workaround 11 in docs/internals/raft.md). */
 #define MESSAGE_TERM_MAX (UINT64_C(1) << 62)
 
 /* Appends the encoded message to `out`. If an AppendEntries does not fit into one frame, only its
