@@ -32,6 +32,8 @@ static struct stage_times read_clocks(void)
 
 static uint64_t saturating_sub(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
+/* Adds the time since the last switch to the current profiler stage, and enters the stage `to`.
+ * Returns the previous stage. */
 enum stage stage_switch(enum stage to)
 {
     struct stage_clock *c = &stage_clock;
@@ -67,6 +69,7 @@ static struct stage_times measure_overhead(void)
     return least;
 }
 
+/* Copies the profiler's results to *out, and requests a new measurement of `ms` milliseconds. */
 void stages_measure(uint64_t ms, struct stage_report *out)
 {
     struct stage_clock *c = &stage_clock;

@@ -59,7 +59,8 @@ struct stage_report {
 
 extern _Thread_local bool stages_measured;
 
-/* Enters stage `s` and returns the previous stage, which the caller passes to stage_leave(). */
+/* Enters the stage `to`, and returns the previous stage. stage_enter() calls this while profiling
+ * is on, and its caller passes the result to stage_leave(). */
 enum stage stage_switch(enum stage to);
 
 static inline enum stage stage_enter(enum stage s)

@@ -157,7 +157,8 @@ static void run_queued_work(struct env_uv *u)
         } else if (u->deferred[true].first == NULL) {
             break;
         } else {
-            /* Run all late calls together, so that the work they defer is batched too. */
+            /* Run all deferred calls that are marked `late` in one go, so that any work that they
+             * queue is batched too. */
             while (u->deferred[true].first != NULL) {
                 run_deferred(u, u->deferred[true].first);
             }

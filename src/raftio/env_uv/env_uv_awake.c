@@ -16,14 +16,16 @@
 #include "raftio/env_uv/env_uv_impl.h"
 #include "raftio/stages.h"
 
-/* A yield that takes longer than this means that the CPU is contended. A client or another node on
- * the same machine does not run this long at a time. */
+/* If sched_yield() takes longer than this, other threads are competing for the CPU. A client or
+ * another node on the same machine does not run this long at a time. */
 #define CONTENDED_NS (UINT64_C(1000) * 1000)
-/* Polling is suspended for this multiple of the time lost in a slow yield, so that only one commit
- * in several hundred is delayed. */
+/* After a slow sched_yield(), busy polling is suspended for this multiple of the time that the call
+ * took, so that only one commit in several hundred is delayed. */
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 
+/* Sets up busy polling for the event loop. Polling is disabled if USHER_POLL is 0 or there is only
+ * one CPU. */
 void env_uv_awake_open(struct env_uv *u)
 {
     const char *wanted = getenv("USHER_POLL");

@@ -71,6 +71,9 @@ static void *run_background_thread(void *arg)
     return NULL;
 }
 
+/* Runs a job on a new low-priority thread and waits for it. If no thread can be created, the job
+ * runs on the calling thread. job->naps holds the state with which env_uv_rest() throttles the
+ * job. */
 void env_uv_background_run(struct env_job *job)
 {
     struct env_uv_background b;

@@ -16,10 +16,11 @@
 
 struct connecting {
     struct env_uv *u;
-    env_connect_cb cb; /* NULL after it has been called. */
+    env_connect_cb cb; /* The caller's callback. It is set to NULL once it has been called. */
     void *arg;
     uv_getaddrinfo_t lookup;
-    /* Timeout of the current step. It also reports early errors from the event loop. */
+    /* Times out the name lookup or the current connection attempt. The timer also delivers
+     * immediate errors, so that the callback runs from the event loop. */
     uv_timer_t timer;
     struct addrinfo *addresses,
         *next_address;         /* The resolved addresses, and the next one to try. */

@@ -89,9 +89,10 @@ struct env_stream {
     struct env_stream_events events;
     void *arg;
     int fd;
-    int watched;   /* The libuv events that `poll` is waiting for. */
-    int status;    /* The status to pass to the `closed` callback. */
-    bool outgoing; /* This node opened the connection, to another node. */
+    int watched; /* The libuv events that `poll` is waiting for. */
+    int status;  /* The status to pass to the `closed` callback. */
+    /* True if this node opened the connection, which means that it leads to another node. */
+    bool outgoing;
     bool started, closing;
     /* State for reading. */
     bool is_readable, paused, ended;
@@ -126,7 +127,9 @@ void env_uv_notify_if_idle(struct env_uv *u);
 /* Throttling state of a background job. env_job.naps points to it. */
 struct env_uv_background {
     uint64_t woke_at_ns; /* Monotonic time at which the thread last woke up. */
-    uint64_t measured_at_ns, other_threads_cpu_ns; /* As of the last load measurement. */
+    /* Monotonic time of the last load measurement, and the CPU time that the other threads had used
+     * by then. */
+    uint64_t measured_at_ns, other_threads_cpu_ns;
     /* Average CPU use of the other threads of the process, in thousandths of a core. */
     uint64_t load_permille;
 };
@@ -143,8 +146,8 @@ void env_uv_awake_close(struct env_uv *u);
 void env_uv_stay_awake(struct env *env, uint64_t until_ns);
 /* Starts or stops polling. It is called just before the loop would sleep. */
 void env_uv_awake_before_sleep(struct env_uv *u);
-/* Records that other threads had the core from from_ns to to_ns. Suspends polling if that was
- * long. */
+/* Records that a sched_yield() lasted from from_ns to to_ns. Suspends busy polling if the call was
+ * slow, because other threads then need the CPU. */
 void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
 
 /* ---- Asynchronous writes (env_uv_write.c) ---- */

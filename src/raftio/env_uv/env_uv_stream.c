@@ -127,6 +127,8 @@ static struct env_stream *next_readable(struct env_uv *u)
     return s;
 }
 
+/* Reads from a batch of readable streams and delivers their data. If the first queued stream has
+ * data that was buffered while it was paused, only that data is delivered. */
 void env_uv_receive(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
@@ -173,7 +175,8 @@ static void drop_sent_bytes(struct env_stream *s, size_t sent)
     s->queued -= sent;
     while (sent > 0) {
         struct stream_chunk *c = s->chunks.first;
-        ASSERT(c != NULL); /* invariant 2 */
+        /* The chunks hold exactly the bytes counted in `queued` (invariant 2). */
+        ASSERT(c != NULL);
         size_t part = c->len - c->sent;
         if (sent < part) {
             c->sent += sent;
@@ -260,7 +263,8 @@ static int send_queue(struct env_stream *s)
 void env_uv_stream_push(struct env_stream *s)
 {
     if (s->is_dirty) {
-        /* The stream stays dirty, so the flush at the end of the iteration handles any error. */
+        /* The stream stays in the flush queue, so the flush at the end of the iteration handles any
+         * error. */
         (void)send_queue(s);
     }
 }
@@ -329,6 +333,8 @@ bool env_uv_is_dirty(const struct env_uv *u)
     return u->dirty[true].first != NULL || u->dirty[false].first != NULL;
 }
 
+/* Sends the queued output of a batch of streams, and calls `drained` for those that have none left.
+ * Connections to other nodes are flushed before those of clients. */
 void env_uv_flush(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];

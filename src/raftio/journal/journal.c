@@ -34,8 +34,8 @@
 /* Maximum size of a batch. The limit exists because entries are in memory twice while they are
  * written. */
 #define BATCH_WRITE_MAX ((uint64_t)16 * 1024 * 1024)
-/* Log bytes between two size samples. This is the accuracy of journal_log_bytes() after a
- * compaction. */
+/* The log's cumulative size is sampled each time it has grown by this many bytes. This is therefore
+ * the accuracy of journal_log_bytes() after a compaction. */
 #define SAMPLE_BYTES    ((uint64_t)64 * 1024)
 /* If writes take less than this many microseconds, the event loop polls for their completion,
  * because waking from sleep would add a tenth to their latency. */
@@ -222,7 +222,7 @@ static void write_done(struct env_job *job)
     if (status != 0) {
         journal_fail(j, &j->write.error);
     }
-    /* This job or another one has failed. journal_pump() then fails the rest of the queue. */
+    /* If this write or another job has failed, journal_pump() fails the rest of the queue. */
     if (j->failed != 0) {
         complete_ops(done, status);
         journal_pump(j);
@@ -235,7 +235,8 @@ static void write_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* The `run` callback of a job that only reports an error through its `done` callback. */
+/* Does nothing. It is the `run` callback of a job that only reports an error through its `done`
+ * callback. */
 static void run_nothing(struct env_job *job) { (void)job; }
 
 /* Completes a batch that was written as a single direct write. */
@@ -406,6 +407,7 @@ void journal_truncate(struct journal *j, uint64_t index)
     j->next_index = index;
 }
 
+/* Queues a record that discards the whole log, which then continues at index + 1. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg)
 {
     struct op *op = add_op(j, OP_RESTART, 0, cb, arg);
@@ -520,6 +522,8 @@ static bool is_idle(const struct journal *j)
            !j->removal.running && !j->tick.running && j->snapshots == 0;
 }
 
+/* Performs the next step of closing the journal, if journal_close() has been called. Once no work
+ * is left, it frees the journal and calls the close callback. */
 void journal_continue_close(struct journal *j)
 {
     if (!j->closing) {

@@ -52,9 +52,10 @@ struct journal_identity {
 };
 
 struct snapshot_id {
-    uint64_t index, term; /* Of the last entry that the snapshot covers. */
+    uint64_t index, term; /* Index and term of the last log entry that the snapshot covers. */
 };
-#define JOURNAL_OLDER_SNAPSHOTS  2 /* The most snapshots that journal_keep_snapshots() accepts. */
+/* Maximum number of snapshots that journal_keep_snapshots() can protect. */
+#define JOURNAL_OLDER_SNAPSHOTS  2
 #define JOURNAL_SNAPSHOTS_LISTED 8
 
 /* The state that journal_open() recovered from disk. The journal owns the entries and their data
@@ -64,7 +65,8 @@ struct journal_recovery {
     bool fresh; /* The data directory was newly created. */
     uint64_t term, vote;
     uint64_t snapshot_index, snapshot_term; /* The newest snapshot, or 0 if none. */
-    /* The snapshot files in no particular order, unverified. Any further ones are omitted. */
+    /* The snapshot files that were found in the directory, unverified and in no particular order.
+     * Files that do not fit into the array are omitted. */
     struct snapshot_id snapshots[JOURNAL_SNAPSHOTS_LISTED];
     size_t snapshots_count;
     uint64_t first_index; /* Log index of entries[0]. */
@@ -94,9 +96,9 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg);
 
 typedef void (*journal_cb)(void *arg, int status);
 
-/* These functions store the identity, or the term and vote, durably. journal_set_vote() is
- * asynchronous and calls cb when the vote is durable. The other two block and are meant for
- * startup. */
+/* Stores the node's identity durably. journal_set_vote() and journal_set_vote_now() do the same for
+ * the Raft term and vote. journal_set_vote() is asynchronous and calls cb when the vote is durable.
+ * The other two functions block and are meant for startup. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e);
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg);
 int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e);
@@ -140,10 +142,11 @@ struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint6
  * written, which the caller can use for flow control. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg);
-/* Syncs and renames the file, deletes all but the two newest snapshots, calls cb and frees w. */
+/* Syncs the snapshot file, gives it its final name, calls cb and frees w. It also deletes old
+ * snapshots, except for the two newest and those that journal_keep_snapshots() protects. */
 void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg);
-/* Protects `count` snapshots from deletion when later snapshots are created and finished. It
- * replaces the previous list. */
+/* Protects the `count` snapshots in `ids` from being deleted by snapshot writers that are created
+ * after this call. Each call replaces the list from the previous call. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count);
 /* Deletes the partial file and frees w. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w);

@@ -42,7 +42,8 @@ static void removal_run(struct env_job *job)
         mem_free(path);
     }
     if (rc != 0) {
-        /* A leftover segment only wastes space. The next open sees that the snapshot covers it. */
+        /* A leftover segment only wastes space. The next journal_open() sees that a snapshot covers
+         * its entries. */
         log_warn("cannot delete an old log segment: %s", e.message);
     }
     j->removal.status = ops->sync_dir(j->env, j->dir, &j->removal.error);
@@ -65,6 +66,8 @@ static void removal_done(struct env_job *job)
     journal_continue_close(j);
 }
 
+/* Starts a job that deletes the log segments whose entries have all been compacted, unless a write
+ * or another deletion is running. */
 void journal_remove_old_segments(struct journal *j)
 {
     struct log_writer *w = &j->log;
@@ -112,7 +115,8 @@ static void postpone_spare(struct journal *j)
     j->low_space = j->low_space || status == ERR_NOSPACE;
 }
 
-/* Gives the new segment to the log writer. A temporary error is retried later, and any other is
+/* Runs when the job that creates the next log segment (the spare) has finished, and gives that
+ * segment to the log writer. After a temporary error, creation is retried later. Any other error is
  * fatal. */
 static void spare_done(struct env_job *job)
 {
@@ -213,10 +217,12 @@ static void tick_done(struct env_job *job)
     journal_continue_close(j);
 }
 
+/* Starts the periodic job that measures the free disk space and records how far the log has been
+ * synced. */
 void journal_start_tick(struct journal *j)
 {
-    /* Update the mark only if the log is idle. During a write the worker owns `log.durable`, and
-     * the next record will store the durable position anyway. */
+    /* Record how far the log is synced (the mark) only if the log is idle. During a write the
+     * worker owns `log.durable`, and the next record will store that position anyway. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = idle ? j->log.durable : 0;
     j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;

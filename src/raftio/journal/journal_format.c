@@ -116,7 +116,8 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
         return;
     }
     uint8_t *p = out->data + out->len;
-    /* Zero the padding first, because without a payload these bytes are the `durable` field. */
+    /* Zero the last 8 bytes, which hold the padding, before writing the fields. In a record without
+     * a payload, those bytes are the `durable` field. */
     memset(p + size - 8, 0, 8);
     put32(p + 8, (uint32_t)r->len);
     p[12] = r->kind;

@@ -94,7 +94,8 @@ enum slot_kind { SLOT_VOTE, SLOT_MARK };
 
 struct file_slot {
     uint64_t sequence; /* The slot with the highest sequence number is the current one. */
-    uint64_t a, b;     /* Term and vote in a vote slot. Position and 0 in a mark slot. */
+    /* For a vote, the term and the node voted for. For a mark, the synced log position and 0. */
+    uint64_t a, b;
 };
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s);

@@ -39,7 +39,7 @@ void journal_hint_disk(struct error *e);
 /* Batches of at most this size are encoded on the loop and written without a worker. */
 #define LOG_DIRECT_BYTES ((size_t)128 * 1024)
 
-/* These round an offset down and up to a block boundary. */
+/* Rounds a file offset down to a block boundary. round_up_to_block() rounds it up. */
 static inline uint64_t round_down_to_block(uint64_t at) { return at - at % ENV_BLOCK_BYTES; }
 static inline uint64_t round_up_to_block(uint64_t at)
 {
@@ -63,7 +63,8 @@ struct log_writer {
     uint64_t spare_capacity;
     uint64_t next_index; /* Index that the next appended entry must have. */
     uint64_t durable;    /* Everything before this position has been synced. */
-    /* End of the data already written. Buffered records belong at [range_at, offset). */
+    /* Offset at which the data already written to the segment ends. The buffered records will be
+     * written to [range_at, offset). */
     uint64_t range_at;
     /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
     struct buf range;
@@ -81,9 +82,9 @@ uint64_t log_space_left(uint64_t capacity, uint64_t offset);
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
 /* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
-/* The two halves of log_flush(), for a direct write. log_prepare() describes the write in *out, the
- * caller performs it, and log_written() records its success. The buffered records must be in one
- * segment and must not exceed LOG_DIRECT_BYTES. */
+/* Describes the write of the buffered records in *out. The caller performs that direct write
+ * itself, instead of calling log_flush(), and then calls log_written() to record its success. The
+ * buffered records must be in one segment and must not exceed LOG_DIRECT_BYTES. */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e);
 void log_written(struct log_writer *w);
 /* Returns true if a batch of this size can be written with log_prepare() and log_written(). */
@@ -116,7 +117,7 @@ struct replay_segment {
     const uint8_t *data;
     size_t size;
     bool last; /* This is the last non-empty segment, the only one that can end in a torn write. */
-    /* The remaining fields are set by replay_segment(). */
+    /* replay_segment() sets this field and the ones below it. */
     uint64_t first_index;
     uint64_t end;       /* Offset after the last valid record. */
     bool sealed;        /* The segment ends with RECORD_SEAL. */
@@ -157,8 +158,8 @@ int opening_list(struct opening *o);
  * Sets *restart if the log must be restarted after the snapshot. */
 int opening_check_snapshot(struct opening *o, bool *restart);
 int opening_lock(struct opening *o, int flags);
-/* During journal_inspect(), these add a snapshot file or an unrecognized file to the results.
- * inspect_add_snapshot() returns false if out of memory. */
+/* Adds a snapshot file to the results of journal_inspect(), or returns false if out of memory.
+ * inspect_add_other() adds the name of an unrecognized file. */
 bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term);
 void inspect_add_other(struct opening *o, const char *name);
 /* Reads all segments and finds the end of the log, without modifying any file. */
@@ -256,7 +257,8 @@ struct journal {
     /* Start time of the write job, and the moving average of its duration. */
     uint64_t write_ns, write_us;
     struct env_defer pump;
-    uint64_t next_index, term, vote; /* The values as they will be after all queued operations. */
+    /* The next log index, the term and the vote as they will be after all queued operations. */
+    uint64_t next_index, term, vote;
 
     struct background spare;  /* The job that creates the next segment. */
     uint64_t spare_min_bytes; /* Required capacity of the next segment, or 0 if none is needed. */
@@ -284,7 +286,8 @@ struct journal {
 
     unsigned snapshots; /* Number of snapshot writers that have not been freed yet. */
     uint64_t snapshot_counter;
-    uint64_t kept_snapshots[JOURNAL_OLDER_SNAPSHOTS]; /* Their indexes, or 0 in unused slots. */
+    /* Log indexes of the older snapshots that must not be deleted, or 0 in unused slots. */
+    uint64_t kept_snapshots[JOURNAL_OLDER_SNAPSHOTS];
     struct log_limit snapshot_log;
 
     int failed; /* The error code passed to the fatal callback, or 0. */
@@ -325,13 +328,15 @@ void journal_destroy(struct journal *j);
 /* Starts deleting the segments that precede the last segment whose first index is at or below
  * compact_index. */
 void journal_remove_old_segments(struct journal *j);
-/* Requests a spare segment of at least `bytes`. No batch that could need the spare starts while it
- * is being created (see batch_limit()), so the current segment does not change meanwhile. */
+/* Requests the creation of the next log segment (the spare), with a size of at least `bytes`. No
+ * batch that could need the spare starts while it is being created (see batch_limit()), so the
+ * current segment does not change meanwhile. */
 void journal_request_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);
-/* Returns true if free_bytes is less than the reserve, plus the size of the next segment if that
- * does not exist yet. */
+/* Returns true if the disk is nearly full. That is so if free_bytes is less than
+ * options.reserve_bytes. While the next log segment does not exist yet, its size is added to that
+ * limit. */
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes);
 
 #endif

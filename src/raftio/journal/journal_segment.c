@@ -124,6 +124,8 @@ static uint64_t range_end(const struct log_writer *w)
     return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
+/* Allocates the log writer's buffers. Only whole blocks are written, so it also copies the existing
+ * bytes of the last, partial block from `segment`, the current segment's content. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
     size_t before = (size_t)(w->offset - round_down_to_block(w->offset));
@@ -247,6 +249,8 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
     return 0;
 }
 
+/* Buffers a record at the end of the log. If the record does not fit into the current segment, the
+ * writer first switches to the preallocated next one (the spare). */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
 {
     int rc = 0;

@@ -25,8 +25,8 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* The hint for damaged files. The node has cast votes and acknowledged entries based on these
- * files, so it must not continue with only a part of them. */
+/* The hint that is added to errors about damaged files. The node has cast votes and acknowledged
+ * entries based on its files, so it must not continue with only a part of their contents. */
 #define REBUILD                                                                                    \
     "the node cannot run safely with damaged files: restore them, or rebuild it from the others: " \
     "usher node --id N --rebuild"
@@ -88,6 +88,7 @@ static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slo
     return rc != 0 ? rc : s->env->ops->file_sync(f, e);
 }
 
+/* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e)
 {
     struct file_slot next = { s->current_vote.sequence + 1, term, vote };
@@ -101,6 +102,8 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
     return rc;
 }
 
+/* Records in the `mark` file that the log has been synced up to `position`. The file's two slots
+ * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
     struct file_slot next = { s->current_mark.sequence + 1, position, 0 };
@@ -112,6 +115,7 @@ int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
     return rc;
 }
 
+/* Creates the two vote files and the `mark` file of a new data directory, with zero values. */
 int slots_create(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, e);
@@ -125,8 +129,9 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
     return rc != 0 ? rc : slots_write_mark(s, 0, e);
 }
 
-/* Reads and decodes the vote or mark record at offset `at` of a file. It returns only I/O errors,
- * and reports invalid content in *status. */
+/* Reads and decodes the record at offset `at` of a vote file or of the `mark` file, which stores
+ * how far the log is synced. The return value reports only I/O errors. *status says whether the
+ * content is valid. */
 static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot_kind kind,
                      struct file_slot *out, enum format_status *status, struct error *e)
 {
@@ -231,6 +236,7 @@ static int read_mark(struct slots *s, const char *dir, struct error *e)
     return 0;
 }
 
+/* Reads the vote files and the `mark` file without changing them. */
 int slots_read(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ, e);
@@ -240,6 +246,8 @@ int slots_read(struct slots *s, const char *dir, struct error *e)
     return rc != 0 ? rc : read_mark(s, dir, e);
 }
 
+/* Opens and reads the vote files and the `mark` file, and repairs a damaged or outdated vote
+ * file. */
 int slots_open(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE, e);

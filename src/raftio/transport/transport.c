@@ -51,9 +51,10 @@ struct link {
     uint64_t retry_delay_ms;
     bool dialing, up, removed;
     unsigned callbacks_running; /* Number of running callbacks that use this link. */
-    char
-        reported_reason[ERROR_MESSAGE_BYTES]; /* The failure that was last reported to the owner. */
-    uint64_t reported_node_id; /* ID of the authenticated peer in that report, or 0. */
+    /* The reason for the last failure that was reported to the transport's owner. */
+    char reported_reason[ERROR_MESSAGE_BYTES];
+    /* Node ID of the authenticated peer in the last report to the owner, or 0. */
+    uint64_t reported_node_id;
     struct link *prev, *next;
 };
 
@@ -301,8 +302,8 @@ static void link_dial(void *arg)
 
 /* ---- Connections ---- */
 
-/* Marks an outgoing link as up. A new incoming connection replaces any older one from the same
- * node. */
+/* Handles a connection whose handshake has succeeded. For an outgoing connection, it marks the link
+ * as up. For an incoming one, it closes any older incoming connection from the same node. */
 static void on_up(void *arg, struct peer_conn *c)
 {
     struct transport *t = arg;

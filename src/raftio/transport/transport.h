@@ -69,7 +69,8 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
 /* Closes all links and connections, frees the transport and then calls cb. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg);
 
-/* These start and stop maintaining a link to `address`. Both are idempotent. */
+/* Starts maintaining a link to `address`, which reconnects automatically. transport_disconnect()
+ * closes the link. Both functions are idempotent. */
 void transport_connect(struct transport *t, const char *address);
 void transport_disconnect(struct transport *t, const char *address);
 bool transport_is_up(const struct transport *t, const char *address);

@@ -39,7 +39,8 @@
 #include "raftio/stages.h"
 #include "raftio/transport/transport_conn.h"
 
-#define FRAME_HEAD_BYTES  13 /* Length, channel and cluster ID. */
+/* Size of a frame's header, which holds the length, the channel and the cluster ID. */
+#define FRAME_HEAD_BYTES  13
 #define LINGER_MS         1000
 /* Frames up to this size are copied into one buffer with their header. Larger frames are sent from
  * the caller's buffer. */
@@ -319,7 +320,8 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     struct reader r;
     reader_init(&r, head, 4);
     *len = reader_u32(&r);
-    /* A dialer, and any connection that is not UP yet, receives only short control frames. */
+    /* The side that opened the connection receives only short control frames, and so does any
+     * connection that is not UP yet. */
     size_t max = c->state == CONN_UP && !c->dialer ? FRAME_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     if (*len > max) {
         conn_fail(c, FAULT_PROTOCOL, ERR_TOOBIG, "a frame of %zu bytes exceeds the limit of %zu",

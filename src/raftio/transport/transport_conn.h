@@ -56,7 +56,8 @@ struct conn_hooks {
      * c->authenticated. */
     void (*down)(void *arg, struct peer_conn *c, enum conn_fault fault, bool from_peer,
                  const struct error *why);
-    /* The last hook to be called. The connection is freed when it returns. */
+    /* Called last of all hooks, when the stream has closed. The connection is freed when this hook
+     * returns. */
     void (*gone)(void *arg, struct peer_conn *c);
 };
 
@@ -80,8 +81,9 @@ struct conn_shared {
 struct peer_conn {
     const struct conn_shared *shared;
     const struct conn_hooks *hooks;
-    void *arg;  /* Argument for the hooks. */
-    void *link; /* Reserved for the owner: the outgoing link, or NULL. */
+    void *arg; /* Argument for the hooks. */
+    /* The outgoing link that this connection serves, or NULL. Only transport.c uses this field. */
+    void *link;
     struct env_stream *stream;
     enum conn_state state;
     bool dialer, authenticated; /* `authenticated` is set once the peer has proved the secret. */

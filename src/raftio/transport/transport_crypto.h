@@ -45,7 +45,7 @@ enum frame_cipher_mode {
     CIPHER_ENCRYPT,
 };
 
-/* Returns NULL on failure. */
+/* Creates the cipher state for one direction of a connection. Returns NULL on failure. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode);
 void frame_cipher_free(struct frame_cipher *s);
 /* Seals the next frame: writes `text`, encrypted if required, and its MAC to `out` (len + MAC_BYTES

@@ -10,7 +10,8 @@
 #include "raftio/transport/transport_conn.h"
 
 #define PROTOCOL_VERSION 1
-/* Version, type and length. This header is the same in every protocol version. */
+/* Size of a handshake message's header: version, type and length. This header is the same in every
+ * protocol version. */
 #define HEAD_BYTES       4
 
 enum message_type { MESSAGE_HELLO = 1, MESSAGE_ANSWER, MESSAGE_PROOF, MESSAGE_REJECT };
@@ -150,6 +151,8 @@ static void fail_malformed(struct peer_conn *c)
 
 /* ---- Handshake messages ---- */
 
+/* Starts the handshake on an outgoing connection by sending the HELLO message. A copy is kept in
+ * c->hello, because the proofs of the cluster secret cover it. */
 void handshake_greet(struct peer_conn *c)
 {
     uint8_t identity[GREETING_BYTES_MAX];
@@ -193,8 +196,9 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
     conn_write(c, &b);
 }
 
-/* On the dialing side, verifies the acceptor's proof, and sends our own proof with our admission
- * decision. */
+/* Handles the ANSWER message on the side that opened the connection. It verifies the peer's proof
+ * of the cluster secret, and then sends this node's own proof together with its decision to admit
+ * or reject the peer. */
 static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (len <= PROOF_BYTES || len - PROOF_BYTES > sizeof c->answer ||
@@ -250,8 +254,8 @@ static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
     }
 }
 
-/* On the accepting side, verifies the dialer's proof. The connection comes up if both sides admit
- * each other. */
+/* Handles the PROOF message on the side that accepted the connection, by verifying the peer's proof
+ * of the cluster secret. The connection comes up if both sides admit each other. */
 static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     uint8_t proof[PROOF_BYTES];
@@ -333,6 +337,8 @@ static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *bod
     }
 }
 
+/* Buffers received bytes until one handshake message is complete, and then handles that message.
+ * Returns the number of bytes consumed. Invalid input ends the connection. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t magic = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;

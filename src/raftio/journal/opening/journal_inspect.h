@@ -8,7 +8,8 @@
 
 #include "raftio/journal/journal.h"
 
-/* Maximum number of findings that are recorded. The first few are enough for a diagnosis. */
+/* Maximum number of damage reports that an inspection records. The first few are enough for a
+ * diagnosis. */
 #define INSPECT_DAMAGE_MAX 8
 
 struct inspected_snapshot {
@@ -17,7 +18,8 @@ struct inspected_snapshot {
 };
 
 struct journal_inspection {
-    /* Everything that could be read. The inspection owns the entries. */
+    /* The identity, vote and log entries, as far as they could be read. The inspection owns the
+     * entries. */
     struct journal_recovery found;
     bool has_identity, has_votes, has_log;
     int vote_bad; /* Index of the damaged vote file if only one is damaged, or -1. */
@@ -44,7 +46,8 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
 void journal_inspection_free(struct journal_inspection *in);
 /* Returns true if the read error `rc` means that a file is damaged. */
 bool journal_inspection_is_damage(int rc);
-/* Records a finding. Callers use it for their own further checks, such as loading the state. */
+/* Adds the error `e` to the inspection's list of damage. Callers use this for their own further
+ * checks, such as loading the state. */
 void journal_inspection_damaged(struct journal_inspection *in, const struct error *e);
 /* Opens one of the inspected snapshots for reading, like journal_snapshot_open(). */
 int journal_inspect_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,

@@ -77,8 +77,9 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
     return rc;
 }
 
-/* Reads the segment again before a torn write is dropped from it, and fails if the content differs.
- * A single bad read must not lose an acknowledged entry. */
+/* Reads a log segment a second time before an incomplete (torn) write is dropped from its end, and
+ * fails if the content differs. A single bad read must not lose an acknowledged entry. Does nothing
+ * if the segment has no torn write. */
 static int confirm_torn_write(struct opening *o, size_t i, const struct replay_segment *s)
 {
     struct replay_segment again;
@@ -126,6 +127,8 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     return 0;
 }
 
+/* Reads and verifies the log segments at startup, and finds the end of the log. It modifies no
+ * file. */
 int load_segments(struct opening *o)
 {
     struct journal *j = o->j;
@@ -179,9 +182,10 @@ int load_segments(struct opening *o)
 
 /* ---- Preparing the writer ---- */
 
-/* Writes bytes [from, to) of o->rewrite_data to f as whole blocks (journal_segment.c explains why).
- * The first block keeps its existing leading bytes, and the last is padded with zeros. Nothing is
- * written beyond `size`, the final size of the file. */
+/* Writes bytes [from, to) of o->rewrite_data, the segment's content as it was read, back to the
+ * file f. It writes whole blocks (journal_segment.c explains why). The first block keeps its
+ * existing leading bytes, and the last is padded with zeros. Nothing is written beyond `size`, the
+ * final size of the file. */
 static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, uint64_t to,
                         uint64_t size)
 {
@@ -240,7 +244,8 @@ static int open_segment(struct opening *o, uint64_t number, struct env_file **ou
 }
 
 /* Rewrites and syncs the end of the log, from the last position that is known to be synced, because
- * that data may exist only in the page cache. It may be in the segment before the current one. */
+ * the data after that position may exist only in the page cache. That data may be in the segment
+ * before the current one. */
 static int rewrite_end(struct opening *o)
 {
     struct env *env = o->j->env;
@@ -298,6 +303,9 @@ static void remove_leftovers(struct opening *o)
     }
 }
 
+/* Prepares the log writer at startup. It syncs the end of the log, zeroes any incomplete write
+ * after it, deletes leftover files, and opens the preallocated next segment (the spare) if there is
+ * one. */
 int load_writer(struct opening *o)
 {
     struct journal *j = o->j;

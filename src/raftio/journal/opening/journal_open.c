@@ -214,6 +214,9 @@ static int create_files(struct opening *o)
 
 /* ---- Matching the log with the snapshot ---- */
 
+/* Checks that the newest snapshot is valid and that no entries are missing between it and the log.
+ * Sets *restart if the log must be discarded, because it ends before the snapshot or disagrees with
+ * it. */
 int opening_check_snapshot(struct opening *o, bool *restart)
 {
     const struct journal_recovery *rec = o->rec;

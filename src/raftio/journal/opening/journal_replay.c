@@ -147,6 +147,8 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
     return 0;
 }
 
+/* Verifies the records of the log segment `s` and applies them to the log in `r`. Sets s->end to
+ * the offset after the last valid record. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
 {
     struct segment_header h;

@@ -40,6 +40,6 @@ int backup_open(struct env *env, const char *path, struct backup_reader **out,
 /* Reads the next part of the payload. Sets *got to 0 at the end, once the whole file has been
  * verified. */
 int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, struct error *e);
-void backup_close(struct backup_reader *r); /* Accepts NULL. */
+void backup_close(struct backup_reader *r); /* Closes the file and frees `r`, which may be NULL. */
 
 #endif

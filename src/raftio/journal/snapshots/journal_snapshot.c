@@ -39,15 +39,18 @@ struct journal_snapshot_writer {
     struct snapshot_header header;
     struct buf meta, out;
     char *part, *path;
-    uint64_t kept[JOURNAL_OLDER_SNAPSHOTS]; /* The worker's copy of the journal's list. */
-    /* These fields belong to the job while it runs. */
+    /* Indexes of the older snapshots that must not be deleted. This is the worker's copy of
+     * journal.kept_snapshots. */
+    uint64_t kept[JOURNAL_OLDER_SNAPSHOTS];
+    /* This field and the next ones, up to `job`, belong to the worker while a job runs. */
     struct env_file *file;
     uint64_t at;
     struct snapshot_trailer written;
     struct snapshot_chunk *running;
-    bool last, discard; /* Whether this job finishes the file, or deletes it. */
+    /* `last`: this job finishes the file. `discard`: this job deletes the file. */
+    bool last, discard;
     struct background job;
-    /* These fields belong to the event loop. */
+    /* This field and the ones below it are used only on the event loop. */
     QUEUE(struct snapshot_chunk) waiting;
     bool finishing, abandoned;
     int failed;
@@ -270,7 +273,7 @@ static void writer_done(struct env_job *job)
             if (log_allowed(&j->snapshot_log, j->env->ops->mono_ms(j->env), FAILED_LOG_MS)) {
                 log_warn("a snapshot was not written: %s", w->job.error.message);
             }
-            /* The flag stays set until the next tick measures the free space. */
+            /* low_space stays set until the journal next measures the free space. */
             j->low_space = j->low_space || w->failed == ERR_NOSPACE;
         } else {
             journal_fail(j, &w->job.error);
