@@ -44,23 +44,22 @@
 #include "cluster/raft/driver.h"
 #include "cluster/wire/raft_message.h"
 
-#define HELLO_EVERY_MS 500
-#define MISSING_NODES_GRACE_MS                                                                     \
-/* With --found, the first listed node waits this long for missing nodes before it creates the     \
+#define HELLO_EVERY_MS         500
+/* With --found, the first listed node waits this long for missing nodes before it creates the
  * cluster without them. */
-3000
-#define LOG_EVERY_MS 10000
+#define MISSING_NODES_GRACE_MS 3000
+#define LOG_EVERY_MS           10000
 
 #define TO(s) (1u << BOOTSTRAP_##s)
-    static const unsigned transitions[BOOTSTRAP_STATES] = {
-        [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
-        [BOOTSTRAP_GATHER] = TO(ASK) | TO(STRANGER) | TO(DONE),
-        [BOOTSTRAP_ASK] = TO(WRITING) | TO(STRANGER) | TO(DONE),
-        [BOOTSTRAP_PROMISED] = TO(WRITING) | TO(DONE),
-        [BOOTSTRAP_STRANGER] = TO(DONE),
-        [BOOTSTRAP_WRITING] = TO(DONE),
-        [BOOTSTRAP_DONE] = 0,
-    };
+static const unsigned transitions[BOOTSTRAP_STATES] = {
+    [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_GATHER] = TO(ASK) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_ASK] = TO(WRITING) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_PROMISED] = TO(WRITING) | TO(DONE),
+    [BOOTSTRAP_STRANGER] = TO(DONE),
+    [BOOTSTRAP_WRITING] = TO(DONE),
+    [BOOTSTRAP_DONE] = 0,
+};
 
 static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 {
