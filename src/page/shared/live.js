@@ -9,8 +9,9 @@ import { publicPath } from "./paths.js";
 /** A change in availability: either `seat` has a new status, or `count` places in `area` changed from `was` to `status`.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string }} Change */
 
-const OPEN_MS = 4000; // A node sends the headers within 3 s.
-const SILENCE_MS = 13000; // After this much silence, two heartbeats have been missed.
+const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.
+// The stream is reopened after this long without a message, which means two missed heartbeats.
+const SILENCE_MS = 13000;
 const POLL_MS = 15000;
 // The minimum delay before reconnecting. Random jitter makes it up to three times as long, so that browsers do not all reconnect
 // at once.

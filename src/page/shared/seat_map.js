@@ -171,7 +171,8 @@ class SeatMap {
 
     #scheduleRender() { this.#animationFrame ||= requestAnimationFrame(() => this.#render()); }
 
-    /** Redraws the rows that changed, and adds numbers and cells to the rows that are now visible and large enough. */
+    /** Redraws the rows that changed. Rows that are now visible and large enough get seat numbers and clickable
+     * cells. */
     #render() {
         const { dirtyRows } = this.#states, visible = this.#visible, seatPx = this.#seatPx;
         this.#animationFrame = 0;

@@ -13,7 +13,8 @@ const STORAGE_KEY = "usher-codes";
 const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
 /** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
 let render = () => {};
-/** During a presale, only a rejection disproves a code. Removing a seat, for example, succeeds without it. */
+/** Whether the sale requires a presale code. A code then counts as invalid only if the node rejects the request,
+ * because some requests, such as removing a seat, succeed without using the code. */
 let isPresale = false;
 
 /** Saves the codes for this tab and updates the code field. @param {string} [failure] Why codes were removed. */
@@ -44,7 +45,7 @@ export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } :
 /** Returns whether the node has not evaluated one of the codes yet. */
 export const hasPendingCode = () => [...codes.values()].includes("pending");
 
-/** Returns whether the buyer has a code that the node has not turned down. */
+/** Returns whether the buyer has a code that was applied or has not been evaluated yet. */
 export const hasUsableCode = () => [...codes.values()].some((state) => state !== "ignored");
 
 /** Forgets all codes, for example after a booking has used them. */
@@ -62,22 +63,24 @@ export function recordCodes(response) {
     return response;
 }
 
-/** Updates the buyer's codes after the node has rejected a request that included them, and removes those that caused
- * it.
+/** Updates the state of the buyer's codes after the node has rejected a request that included them. Codes that may have
+ * caused the rejection are removed.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
-    if (problem.rule === "window" || problem.rule === "sale_dates") { // No code opens this sale.
+    if (problem.rule === "window" || problem.rule === "sale_dates") { // The sale is closed despite the buyer's codes.
         for (const code of codes.keys()) codes.set(code, "ignored");
         changed();
     }
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
-    // The code would make every further request fail.
+    // Remove the rejected code, because it would make every further request fail.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
     changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
 }
 
-/** Creates the code field. `apply` is called after the buyer has entered a code, and sends it if there is an order.
- * @param {() => Promise<void>} apply @param {boolean} [forPresale] Whether the field is expanded and asks for a presale code. */
+/** Creates the field for presale and discount codes. `apply` is called after the buyer has entered a code, and should
+ * send the code to the node if the buyer has an order.
+ * @param {() => Promise<void>} apply @param {boolean} [forPresale] Whether the field is expanded and asks for a
+ * presale code. */
 export function createCodeField(apply, forPresale = false) {
     isPresale = forPresale;
     const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",

@@ -40,7 +40,7 @@ function contactField(name, attributes) {
     return { input, errorSlot, validate };
 }
 
-/** Creates a labelled field for an email address on its own. @param {string} [address] The address to fill in. */
+/** Creates a standalone, labelled email field. @param {string} [address] The address to fill in. */
 export function emailField(address) {
     const { input, errorSlot, validate } = contactField("email", { type: "email", autocomplete: "email", maxlength: 254,
         value: address ?? JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}").email ?? "" });
@@ -129,7 +129,8 @@ function createControl(question, value, currency) {
     };
 }
 
-/** Returns a line that repeats a menu's choice if that is long, because a closed menu on a phone cuts it off.
+/** Returns a line that shows the full text of a menu's selected option if that text is long, because a closed menu on a
+ * phone cuts it off.
  * @param {HTMLSelectElement} menu */
 function longChoiceLine(menu) {
     const line = h("span", { class: "small", "aria-hidden": "true", hidden: true });

@@ -6,7 +6,8 @@ import { errorMessage } from "./event/notice.js";
 import { contactFields, focusInvalid, questionField } from "./fields.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
-/** An element of the response of `guest-forms`. `values` has the arguments that the page sends without asking.
+/** The form for one guest command, from the response of `guest-forms`. `values` has the arguments that the page sends
+ * without prompting the guest.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
  *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
 /** `done` is called with the confirmation text after a command has succeeded. Without it, the form shows that text itself.

@@ -13,7 +13,8 @@ import { formatMoment } from "./what.js";
  * @typedef {PriceRange & { event: string, production?: string, attributes: Record<string, any>, starts_at?: number,
  *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
 
-const FEW_SEATS = 20, FEW_SHARE = 0.1; // Below either of these, buyers see how many tickets are left.
+// Buyers see how many tickets are left if that number, or its share of the capacity, is below these limits.
+const FEW_SEATS = 20, FEW_SHARE = 0.1;
 const HALF_YEAR_MS = 183 * 86400 * 1000; // A label shows the year of a date that is further away than this.
 
 /** Fetches a page of the programme. @param {Record<string, string|number|undefined>} filter

@@ -17,8 +17,10 @@ async function fillPart(element, plugin, file, data) {
     }
 }
 
-/** Returns one element for each plugin that fills a slot. The plugins fill them in the background.
- * @param {"list"|"event"|"checkout"|"ticket"} name @param {object} [data] What their modules receive, such as the event. */
+/** Returns one element for each plugin that adds content to the named position (slot) of the page. The elements are
+ * empty at first, and the plugins fill them asynchronously.
+ * @param {"list"|"event"|"checkout"|"ticket"} name @param {object} [data] What their modules receive, such as the
+ * event. */
 export function slot(name, data = {}) {
     return slotModules(name).map(({ plugin, file }) => {
         const element = h("div", { class: "stack no-print", "data-slot": name, "data-plugin": plugin });

@@ -18,7 +18,7 @@ import { levelsOf } from "./levels.js";
 /** @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
-const SECTION_GAP = 2.4; // The distance between levels.
+const SECTION_GAP = 2.4; // The distance between two levels, which are lines of sections placed one behind the other.
 const BLOCK_GAP = 2.2; // The distance between sections that are side by side. It leaves space for the row names.
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
@@ -95,7 +95,8 @@ function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
     }
-    // Rows are aligned by name with those of the deepest section, if it has all of their names.
+    // A row is aligned with the row of the same name in the section that has the most rows. If that section lacks any
+    // of a section's row names, the rows are aligned by position instead.
     const deepest = blocks.reduce((a, b) => b.length > a.length ? b : a);
     const lines = new Map(deepest.map((row, at) => [row.name, at]));
     const widths = blocks.map((rows) => {
@@ -190,7 +191,7 @@ function placeStage(seats, seated, box) {
     return { left: x - width, right: x + width, top: edge, bottom: edge + height, flipped: below };
 }
 
-/** Places the standing areas side by side above `box`, which is normally between the stage and the seats.
+/** Positions the standing areas side by side above `box`, so that they normally lie between the stage and the seats.
  * @param {Layout} layout @param {Box} box
  * @returns {Area[]} */
 function placeAreas(layout, box) {

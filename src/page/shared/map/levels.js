@@ -10,10 +10,11 @@ const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|la
 const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
 const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
-const LEVEL_SEATS_MAX = 80; // A level that is already this wide gets no further section.
+const LEVEL_SEATS_MAX = 80; // No further section is added to a level that is already this many seats wide.
 
-/** Splits a section's name into its side (-1 for left, 1 for right) and its `stem`, which is the rest of the name that adjacent
- * sections share. The stem of "Block 2" omits the number, but the stem of "Balcony 2" keeps it.
+/** Splits a section's name into its `side` (-1 for left, 1 for right) and its `stem`, which is the part that
+ * neighboring sections have in common. "Block 2" has the stem "block", but "Balcony 2" keeps its number, which names a
+ * level.
  * @param {string} name */
 function parseName(name) {
     const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
@@ -23,7 +24,7 @@ function parseName(name) {
         stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };
 }
 
-/** Returns whether two sections share row names for more than half the rows of the smaller one.
+/** Returns whether more than half the row names of the smaller section also occur in the other section.
  * @param {Rows} a @param {Rows} b */
 function shareRows(a, b) {
     const names = new Set(a.map((row) => row.name));
@@ -38,8 +39,7 @@ function guessLevels(sections) {
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section named just "Left" or "Right" is placed beside the adjacent section of the chart, whatever its name
-        // is.
+        // A section named just "Left" or "Right" is placed beside its neighbor in the chart, whatever that is called.
         const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
             || level.every((one) => !one.stem && one.side < 0);
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
@@ -49,7 +49,8 @@ function guessLevels(sections) {
     return levels.map((level) => level.sort((a, b) => a.side - b.side).map((one) => one.name));
 }
 
-/** Returns the levels that staff have chosen if they cover exactly these sections, and a guess otherwise.
+/** Returns the sections grouped into levels, each a list of sections that lie side by side. It uses the arrangement
+ * that staff have `chosen` if that has exactly these sections, and guesses one otherwise.
  * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen] */
 export function levelsOf(sections, chosen = []) {
     const names = chosen.flat();

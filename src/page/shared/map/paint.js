@@ -141,7 +141,8 @@ function createCells(row, appearance) {
     return group;
 }
 
-/** Redraws a row's seats, and its numbers and cells if it has any. @param {DrawnRow} drawn @param {Appearance} appearance */
+/** Redraws a row's seats. If the row currently has seat numbers or clickable cells, they are updated too.
+ * @param {DrawnRow} drawn @param {Appearance} appearance */
 function repaintRow(drawn, appearance) {
     paintSeats(drawn, appearance);
     if (drawn.numbers) {
@@ -153,8 +154,8 @@ function repaintRow(drawn, appearance) {
     if (cells) drawn.row.seats.forEach((seat, at) => labelCell(cells[at], seat, appearance));
 }
 
-/** Adds numbers and cells to the rows that need them, and removes them from the others. It adds them to at most `limit`
- * rows, and returns false if more rows are waiting.
+/** Adds seat numbers and clickable cells to the rows that need them, and removes them from the other rows. It adds them
+ * to at most `limit` rows per call, and returns false if more rows still need them.
  * @param {DrawnRow[]} rows @param {Layers} layers @param {Appearance} appearance
  * @param {{ needsNumbers: RowFilter, needsCells: RowFilter, limit: number }} options */
 function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, limit }) {

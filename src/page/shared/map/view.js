@@ -152,7 +152,8 @@ export class Viewport {
         this.#animate();
     }
 
-    /** Brings points into view. It zooms in to at least `seatPx` per seat if they all still fit at that scale.
+    /** Pans and zooms so that all the points are visible. It zooms in to at least `seatPx` pixels per seat, provided
+     * that the points still fit at that scale.
      * @param {Point[]} points In seat widths. @param {number} seatPx */
     show(points, seatPx) {
         if (!this.#frameWidth || !this.#frameHeight || points.length === 0) return;
@@ -176,8 +177,9 @@ export class Viewport {
 /** @param {Point} a @param {Point} b */
 const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
 
-/** Applies the movement of one pointer. On its own it pans, and together with a second pointer it also zooms.
- * @param {Viewport} view @param {Point} from @param {Point} to @param {Point} [other] The second pointer of a pinch. */
+/** Pans the map by the movement of one pointer. If a second pointer is down, the movement also zooms, as a pinch.
+ * @param {Viewport} view @param {Point} from @param {Point} to @param {Point} [other] The second pointer of a
+ * pinch. */
 function applyDrag(view, from, to, other) {
     if (other) {
         view.scaleAround(distance(to, other) / Math.max(distance(from, other), 1),

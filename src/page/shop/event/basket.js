@@ -62,7 +62,8 @@ export class Basket {
         onBasketChange((change) => { if (change.event === event) this.adopt(change.order); });
     }
 
-    /** Takes over an order that was changed elsewhere. Clicks that the node has not confirmed yet are applied on top of it.
+    /** Replaces the basket's order with a version that was changed elsewhere, such as in another tab. Selection changes
+     * that the node has not confirmed yet are applied on top of it.
      * @param {Order|null} order */
     adopt(order) {
         const before = this.#heldPlaces().map(toArgument), wanted = this.#selection.map(toArgument);
@@ -90,7 +91,8 @@ export class Basket {
             .map(({ seat, type, count }) => ({ seat, ...type && { type }, ...count && { count } })) ?? [];
     }
 
-    /** Sends the request that creates, changes or releases the order so that it holds exactly these places.
+    /** Sends the request that creates, changes or releases the order so that it holds exactly these seats and standing
+     * places. Resolves to the resulting order, or to null after a release.
      * @param {Place[]} places @returns {Promise<Order|null>} */
     async #send(places) {
         const order = this.#order?.order, seats = places.map(toArgument);

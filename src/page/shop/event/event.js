@@ -119,7 +119,8 @@ class EventPage {
         this.#showAreaCounts();
     }
 
-    /** Puts the notes where they are seen first: above the map on a phone, and beside it on a wide screen. */
+    /** Moves the notes about the sale to where buyers see them first: above the map on a phone, and beside it
+     * otherwise. */
     #placeNotes() {
         if (NARROW.matches) this.element.querySelector(".event-top")?.after(this.notes);
         else this.element.querySelector(".side")?.prepend(this.notes);
@@ -185,7 +186,9 @@ class EventPage {
         return typesOf(this.event.prices, category).includes("wheelchair") ? "wheelchair" : null;
     }
 
-    /** Moves the notice to the control that the buyer is using, so that a rejection appears there. @param {Element} parent */
+    /** Hides the notice for rejected selections and moves it into `parent`, so that the next rejection appears beside
+     * the control that the buyer is using.
+     * @param {Element} parent */
     #moveNotice(parent) {
         this.notice.hide();
         parent.append(this.notice.element);
@@ -200,8 +203,8 @@ class EventPage {
         return places.every((place) => this.basket.selection().some((one) => one.seat === place.seat));
     }
 
-    /** Explains a rejection. If the sale has closed or needs a code, the page says so in its own words, because the node's
-     * message is written for staff.
+    /** Shows the buyer why a selection was rejected. If the sale has closed or needs a code, the page uses its own
+     * message, because the node's message is written for staff.
      * @param {import("../../shared/api.js").Problem} problem */
     async #showRejection(problem) {
         const mayConcernSale = ["sale_dates", "window"].includes(problem.rule ?? "")
@@ -281,8 +284,8 @@ class EventPage {
         if (!basket.isPending()) this.#reportOrder(labels);
     }
 
-    /** Saves the held order for the buyer's private link, announces it to screen readers and notifies the embedding
-     * site.
+    /** Reports the held order to screen readers and to the embedding site, and makes the buyer's private link point to
+     * it.
      * @param {string[]} labels The selected seats. */
     #reportOrder(labels) {
         const order = this.basket.order();
@@ -342,7 +345,8 @@ class EventPage {
     }
 }
 
-/** Fetches the buyer's holds and sorts them for an event's page. The seats of those in `beingPaid` cannot change.
+/** Fetches the buyer's holds and groups them for an event's page. `basket` is the editable hold at this event,
+ * `beingPaid` are this event's holds with a payment in progress, and `elsewhere` are the holds at other events.
  * @param {string} id The event's ID. */
 async function fetchHolds(id) {
     /** @type {import("../what.js").Order[]} */

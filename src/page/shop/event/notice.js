@@ -5,8 +5,9 @@ import { parsePlace } from "./basket.js";
 
 const CODES_WITH_USER_MESSAGE = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]);
 
-/** Returns a venue's message as sentences, followed by its hint. It leaves out the parts of the hint that are not for buyers: the
- * name of the rule, which comes last, options of the command line, and suggested seats, for which the notice has a button.
+/** Returns the message of a venue's rule, followed by its hint, as full sentences. Three parts of the hint are not
+ * meant for buyers and are removed: the rule's name, command line options, and suggested seats, which get a button
+ * instead.
  * @param {import("../../shared/api.js").Problem} problem */
 function withHint({ detail, hint = "", rule }) {
     const parts = hint.split("; ").slice(0, rule ? -1 : undefined)

@@ -31,8 +31,9 @@ export function paymentUrl(checkout, order) {
     return url.href;
 }
 
-/** Returns whether plugins offer payment methods for an order. They need a currency, and the venue's own payment page takes
- * precedence. @param {import("../main.js").Settings} settings @param {Order} order */
+/** Returns whether the checkout offers the payment methods of plugins for an order. It does so only if the order has a
+ * currency and the venue has no payment page of its own.
+ * @param {import("../main.js").Settings} settings @param {Order} order */
 const offersProviders = (settings, order) => !settings.checkout && Boolean(order.currency) && paymentMethods().length > 0;
 
 /** Returns whether the buyer pays for an order through a plugin.
@@ -103,7 +104,8 @@ class Checkout {
             : h("fieldset", { class: "event-questions" }, h("legend", null, titleOf(event)), questions.element);
     }
 
-    /** Returns an item's seats and receipt. Codes apply to the page's own order. @param {BasketItem} item */
+    /** Returns the seats and the receipt of one order in the basket. Only the first order also gets the code field.
+     * @param {BasketItem} item */
     #summaryOf(item) {
         const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });
         const seats = h("ul", null, seatLines(item.order).map((line) => h("li", null, line))), title = titleOf(item.event);
@@ -115,14 +117,15 @@ class Checkout {
             h("p", { class: "soft small" }, timeOf(item.event)), seats, item.cost, codeField);
     }
 
-    /** Releases an item's seats, and shows the checkout for the others. @param {BasketItem} item */
+    /** Removes an order from the basket by releasing it, and opens the checkout for the remaining orders.
+     * @param {BasketItem} item */
     async #remove(item) {
         if (!await this.#change(() => request("POST", "/shop/release", { order: item.order.order }))) return;
         shareBasket({ event: item.event.event, order: null });
         location.replace(orderPath(this.items.filter((other) => other !== item)[0].order.order));
     }
 
-    /** Counts down to the expiry of the first hold. */
+    /** Starts the countdown for the hold that expires first. */
     startCountdown() { this.countdown.set(Math.min(...this.#orders().map((order) => order.expires_at ?? 0))); }
 
     async #extend() {
@@ -147,7 +150,7 @@ class Checkout {
         this.#button.textContent = translate(action, { price: this.#price() });
     }
 
-    /** @param {string} text An error message, or "" for none. */
+    /** Shows an error message above the submit button, or hides it if `text` is empty. @param {string} text */
     #showError(text) {
         this.#errorNote.textContent = text;
         this.#errorNote.hidden = !text;
@@ -158,7 +161,7 @@ class Checkout {
     #totalText() { return translate("new-total", { price: this.#price() }); }
 
     /** Runs `send`, which changes an order, after all earlier changes have finished, and then shows the new price.
-     * Resolves to whether it succeeded.
+     * Resolves to whether the change succeeded.
      * @param {() => Promise<unknown>} send */
     #change(send) {
         this.#changes = this.#changes.then(async () => {

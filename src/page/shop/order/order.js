@@ -47,12 +47,12 @@ async function orderList(ids) {
         h("p", { class: "soft" }, [timeOf(events[i]), seatsOf(order)].filter(Boolean).join(" · ")))));
 }
 
-/** Renders an order in the view that its state calls for. */
+/** Renders an order as the checkout, a pending payment, its tickets or a status message, depending on its state. */
 class OrderPage {
     /** Whether an embedded shop opened this page only to redirect the buyer to the payment page. */
     isOnWayToPay = false;
-    /** Whether the payment that the buyer was just making is being refunded. It may not be the order's latest
-     * payment. */
+    /** Whether the payment attempt that has just ended is being refunded. That attempt may not be the order's latest
+     * one. */
     #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
@@ -126,7 +126,7 @@ class OrderPage {
             createPending(attempt, false, this.showOutcome), linkBox()));
     }
 
-    /** Explains why the visitor can do nothing with an order.
+    /** Shows the status of an order that has ended, or that is held for a different buyer, with a link to its event.
      * @param {Order} order @param {import("../what.js").ShopEvent} event */
     #showEnded(order, event) {
         const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
@@ -147,7 +147,8 @@ class OrderPage {
     }
 }
 
-/** Creates the page for an order. The Back button may restore it from before a payment, so it is then loaded again.
+/** Creates the page for an order. If the Back button restores the page from the browser's cache, it is reloaded,
+ * because the order may have been paid since.
  * @param {HTMLElement} main @param {Settings} settings @param {string} id */
 function openOrderPage(main, settings, id) {
     addEventListener("pageshow", (shown) => { if (shown.persisted) location.reload(); });

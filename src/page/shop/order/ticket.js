@@ -56,8 +56,8 @@ function ticketCode(ticket) {
         h("p", { class: "order-id" }, ticket.code));
 }
 
-/** Returns the QR codes that admit the people of an order. Only the buyer gets each ticket's code. The order's ID admits the
- * whole party if the order is from before there were such codes.
+/** Returns the QR codes for admission to an order's seats. Each ticket has its own code, which only the buyer may see.
+ * An order from before ticket codes existed has a single QR code with its ID, which admits the whole party.
  * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order */
 async function codesOf(settings, order) {
     const id = encodeURIComponent(order.order);
@@ -71,7 +71,8 @@ async function codesOf(settings, order) {
         width: 200, height: 200, alt: translate("code-alt", { order: order.order }) }))];
 }
 
-/** Shows the one ticket that the link in a QR code leads to. @param {HTMLElement} main @param {string} code */
+/** Renders the page of a single ticket, to which that ticket's QR code links.
+ * @param {HTMLElement} main @param {string} code */
 export async function showOneTicket(main, code) {
     if (redirectToDoor(code)) return;
     const ticket = await findTicket(code);

@@ -20,7 +20,8 @@ export const PAY_QUERY = "?pay";
 /** Returns the path of an order's page. @param {string} id */
 export const orderPath = (id) => publicPath(`/orders/${encodeURIComponent(id)}`);
 
-/** Sends a request to a provider's plugin. It is not retried, because each failed start counts as an attempt.
+/** Sends a request to a payment provider's plugin. The request is not retried, because every failed try to start a
+ * payment counts as a payment attempt.
  * @param {"GET"|"POST"} method @param {string} provider @param {string} path @param {object} [body]
  * @returns {Promise<Attempt>} */
 async function callProvider(method, provider, path, body) {
@@ -49,8 +50,9 @@ export async function latestAttempt(order) {
 /** Returns whether a payment for the buyer's order is in progress. @param {Order} order */
 export const isBeingPaid = async (order) => (await latestAttempt(order))?.status === "open";
 
-/** Sends the whole window to a payment page. A frame's cookie is not valid outside the frame, so an embedded shop first passes
- * the guest's key to its own page in the top window. The payment site never sees the key.
+/** Navigates the top-level window to a payment page. An iframe's cookie is not valid outside the iframe, so an embedded
+ * shop goes through the order's page, which receives the guest key and then redirects. The payment site never sees the
+ * key.
  * @param {string} url The payment page. @param {string} order The ID of the order to pay. */
 export async function goToPayment(url, order) {
     const key = embedded && (await request("GET", "/shop/key")).key;
@@ -60,8 +62,8 @@ export async function goToPayment(url, order) {
 /** Returns what is left to pay for some orders, in minor units. @param {Order[]} orders */
 export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.balance ?? order.price), 0);
 
-/** Starts one payment for the orders, and redirects to the provider's page. If the provider has none, as for a bank
- * transfer, it calls `reload`.
+/** Starts one payment for the orders, and redirects to the provider's payment page. If the provider has no such page,
+ * as with a bank transfer, `reload` is called instead.
  * @param {string} provider @param {Order[]} orders @param {() => Promise<void>} reload */
 export async function pay(provider, orders, reload) {
     const attempt = await callProvider("POST", provider, "pay",

@@ -38,7 +38,8 @@ function card(production) {
             h("span", { class: "soft" }, runOf(production)), offerOf(production))));
 }
 
-/** Returns the cards of the current productions, or null if there are none. The dates are listed even if this fails. */
+/** Returns the cards of the current productions. It returns null if there are none or the request fails, so that the
+ * page can still list the dates. */
 export async function createProductionCards() {
     const list = h("ul", { class: "productions", "aria-label": translate("productions") });
     const more = h("button", { type: "button", class: "more" }, translate("more-productions"));

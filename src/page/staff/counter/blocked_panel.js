@@ -41,7 +41,7 @@ export function blockedPanel(desk, { seats }) {
         can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")), wholeRun);
 }
 
-/** Returns the note that says how many house seats were kept, and which were already taken.
+/** Returns the note that reports on how many dates house seats were blocked, and which seats were skipped as taken.
  * @param {{ dates: number, skipped: { event: string, seats: string[] }[] }} result */
 async function keptNote({ dates, skipped }) {
     const events = await fetchEvents(skipped.map((one) => one.event));

@@ -58,7 +58,8 @@ function describe(seat) {
  * @param {string[]} list @param {string} one */
 const toggle = (list, one) => list.includes(one) ? list.filter((other) => other !== one) : [...list, one];
 
-/** Returns the task that results from clicking a seat, or null if the seat's order must be fetched first.
+/** Returns the side panel's next state (its task) after a click on a seat, or null if the seat's order must be fetched
+ * first.
  * @param {Task} task @param {MapSeat} seat @returns {Task|null} */
 function taskAfterClick(task, seat) {
     const { label, state } = seat;
@@ -124,7 +125,8 @@ function revealPanel(panel) {
     if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ block: "start" });
 }
 
-/** Creates the object that holds the current task and keeps the map, the panel and the counts in step with it.
+/** Creates the controller of the counter view. It holds the current task, such as a sale or a move, and updates the
+ * seat map, the side panel and the seat counts to match.
  * @param {Facts} facts @param {SeatMap} map @param {HTMLElement} panel @param {ReturnType<typeof countsLine>} counts
  * @returns {Desk} */
 function createDesk(facts, map, panel, counts) {
@@ -160,7 +162,7 @@ function createDesk(facts, map, panel, counts) {
             task = next;
             map.select(highlightedSeats(task, event.event));
             fill(panel, panelOf(desk, task));
-            // The focused element was just replaced. If it has no successor, focus the panel so that Tab continues there.
+            // The focused element was just replaced. Focus the new element with its ID, or else the panel.
             if (hadFocus) ((focusedId && document.getElementById(focusedId)) || panel).focus({ preventScroll: true });
         },
     };
@@ -216,7 +218,8 @@ function resetOnEscape(desk, event) {
     desk.set({ kind: "start" });
 }
 
-/** Starts the exchange that the URL describes. The same seats are preselected if they are available at this date too.
+/** Starts exchanging an order's tickets from another date to this event, as the URL's query specifies. The same seats
+ * are preselected if they are available at this event too.
  * @param {Desk} desk @param {URLSearchParams} query @param {(label: string) => boolean} isFree */
 async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),

@@ -21,7 +21,7 @@ import { overrideButton, overrideNote } from "./quote.js";
 
 const t = useWords("counter");
 
-const LATE_EXCHANGE_MS = 3 * 3600000; // A date that has just started is still offered.
+const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged to a date that started at most this long ago.
 
 /** Returns a sentence that describes how an order's price changes. @param {Order} before @param {Order} after */
 function priceChange(before, after) {
@@ -30,8 +30,8 @@ function priceChange(before, after) {
         { amount: money(Math.abs(increase), after.currency) });
 }
 
-/** Returns what staff must collect or refund for a move, with the choice of the method. `choose` receives that method, or
- * undefined if the difference stays open.
+/** Returns the elements that show how much staff must collect or refund for a seat change, with a choice of payment
+ * method. `choose` receives the chosen method, or undefined if the difference is not settled now.
  * @param {Order} before @param {Order} after @param {(method: string|undefined) => void} choose */
 function settlement(before, after, choose) {
     const due = (after.balance ?? 0) - (before.balance ?? 0), owed = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);

@@ -35,7 +35,7 @@ function orderHeader(order) {
         h("a", { href: staffUrl("customers", order.order) }, t("all-orders"))));
 }
 
-/** Returns the seats of an admission status that are not checked in yet, as arguments of `admit`.
+/** Returns an order's seats that are not checked in yet, formatted as arguments of the command `admit`.
  * @param {{ event: string, seats: { seat: string, type?: string, count?: number, admitted: number }[] }} status */
 export function remainingSeats({ event, seats }) {
     return seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) =>

@@ -21,8 +21,8 @@ const t = useWords("counter");
 
 const QUOTE_DELAY_MS = 120;
 
-/** Returns the empty details of a sale. They are kept outside the panel, which is rebuilt whenever the selection changes.
- * `method` is a payment method or "reserve". */
+/** Returns an empty draft of a sale, which holds what staff enter into the form. The draft is kept outside the panel,
+ * because the panel is rebuilt whenever the selection changes. `method` is a payment method or "reserve". */
 export function newDraft() {
     return { customer: newCustomer(), contact: { name: "", email: "", phone: "" }, code: "", method: usualMethod(), until: "",
         types: /** @type {Map<string, string>} */ (new Map()),
@@ -100,7 +100,7 @@ function saleFields(desk, task, changed) {
     const common = () => ({ event: event.event, customer: draft.customer, seats: seatArguments(draft, task),
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
     const details = () => Object.fromEntries(Object.entries(draft.contact).filter(([, value]) => value));
-    /** Returns the arguments of `book` and `hold`, which keep the details in the metadata. */
+    /** Returns the arguments for the commands `book` and `hold`, which store the contact details in the metadata. */
     const plain = () => ({ ...common(), metadata: Object.keys(details()).length > 0 ? details() : undefined });
     return {
         elements: [chosenList(desk, task, changed), contact.name,
@@ -191,8 +191,9 @@ export function salePanel(desk, task) {
         quoted = undefined;
         timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
     }
-    /** Runs a button's action and marks the panel as busy. The stream may report the seats as taken before the response arrives,
-     * and the mark stops the view from treating that as another customer's purchase.
+    /** Runs a button's action and marks the panel as busy meanwhile. The live stream may report the seats as taken
+     * before the response arrives. While the panel is busy, the view does not mistake that for another customer's
+     * purchase.
      * @param {HTMLButtonElement} element @param {() => Promise<void>} work */
     const runBusy = (element, work) => runAction(element, errorSlot, async () => {
         submit.dataset.busy = "";

@@ -29,8 +29,9 @@ export async function fetchQrCode(order) {
 const LEVEL_WITH_TICKETS = 3;
 let hasCodes = false;
 
-/** Returns whether the cluster gives each ticket its own code. During an upgrade, an order's ID is still its ticket, and
- * payments and contact details cannot be recorded. Staff roles cannot read the status, so they assume that there is none. */
+/** Returns whether the cluster's feature level supports a separate code for each ticket. Until an upgrade reaches that
+ * level, the order's ID serves as its ticket, and payments and contact details cannot be recorded. For users who may
+ * not read the cluster's status, this assumes that no upgrade is in progress. */
 export async function hasTicketCodes() {
     hasCodes ||= !can("status") || (await runCommand("status")).feature_level >= LEVEL_WITH_TICKETS;
     return hasCodes;

@@ -16,8 +16,9 @@ export function exists(command, values) {
     });
 }
 
-/** Returns `base`, or `base` with a number, so that the ID is not in use. Beyond 8, the number grows quickly, so that a common
- * name needs few requests. @param {string} base @param {(id: string) => Promise<boolean>} isUsed */
+/** Returns an unused ID: `base` itself, or `base` with a numeric suffix. After 8, the suffix grows in large steps, so
+ * that a common name needs few requests.
+ * @param {string} base @param {(id: string) => Promise<boolean>} isUsed */
 export async function unusedId(base, isUsed) {
     for (let n = 1; ; n = n < 8 ? n + 1 : n * 2 + Math.floor(Math.random() * n)) {
         const id = n === 1 ? base : `${base}_${n}`;

@@ -35,7 +35,8 @@ export function layoutOf(chart) {
 /** @type {Map<string, Promise<Layout>>} */
 const cache = new Map();
 
-/** Fetches the layout of a chart. Its seats never change, so they are cached. An older node has no arrangements.
+/** Fetches the layout of a chart. The seats never change, so they are cached. The arrangement of the sections is
+ * fetched each time, and is omitted if the node is too old to provide it.
  * @param {string} chart @returns {Promise<Layout>} */
 export async function fetchLayout(chart) {
     let layout = cache.get(chart);

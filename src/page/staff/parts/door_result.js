@@ -54,7 +54,8 @@ const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null,
  * @param {Party} party @param {{ seat: string }[]} places */
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
-/** Returns the panel that asks for an order's balance. Its buttons record the payment, and then show the result of `next`.
+/** Returns the panel that tells door staff to collect an order's unpaid balance. Its buttons record the payment, and
+ * then replace the panel with the one that `next` returns.
  * @param {{ order: string, balance?: number, currency?: string|null }} due @param {string} text
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {

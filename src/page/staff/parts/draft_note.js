@@ -1,4 +1,4 @@
-/* The note that marks an event as a draft, with the way to publish it. */
+/* The note that marks an event as a draft, with a button or link for publishing it. */
 import { h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { runCommand } from "../data/ask.js";
