@@ -1,5 +1,5 @@
-/* Shows a plugin's page for staff. A browser cannot add the staff login to a link or a form, so the node responds to such a
- * request with this script. It repeats the request with the login and displays the response. */
+/* Shows a plugin's page for staff. A browser cannot add the staff login to a link or a form, so the node responds to a
+ * request without a login with this script. The script repeats the request with the login and displays the response. */
 import { publicPath } from "../shared/paths.js";
 import { loginForm, storedLogin } from "./login.js";
 import { assetsLoaded, useWords } from "./parts/assets.js";

@@ -97,8 +97,8 @@ async function openCurrentView(user, venue) {
 /** Returns whether the address differs from that of the current view only in its fragment. */
 const isSameView = () => location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
 
-/** Returns whether the current view may be replaced. If it has unsaved changes, the user decides. The address has already changed
- * at this point, so it is restored while the user decides. */
+/** Returns whether the current view may be replaced. If it has unsaved changes, the user is asked to confirm. The
+ * browser's URL has already changed at this point, so the old URL is restored while the dialog is open. */
 async function mayLeave() {
     if (!current?.unsaved?.()) return true;
     const target = { address: location.href, state: history.state };
@@ -108,8 +108,8 @@ async function mayLeave() {
     return true;
 }
 
-/** Replaces the current view with the one for the current URL. If the user navigates again while it loads, it is
- * discarded.
+/** Replaces the current view with the one for the current URL. If the user navigates again while the new view is
+ * loading, that view is discarded.
  * @param {User} user @param {string} venue @param {boolean} first True on page load, when the focus must not be
  * moved. */
 async function show(user, venue, first) {

@@ -11,8 +11,8 @@ const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOPERM"];
 /** Capitalizes the first letter of a text. @param {string} text */
 const capitalize = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
 
-/** Returns an error's hint without the parts that are meant for the command line: those with an option, and the
- * summary of a dry run, which is the last part if the error has the field `rules`.
+/** Returns an error's hint without the parts that are meant for the command line. Those are the parts that mention an
+ * option and, if the error has the field `rules`, the last part, which summarizes a dry run.
  * @param {Problem} error */
 export function hintOf(error) {
     const parts = error.hint?.split("; ") ?? [];

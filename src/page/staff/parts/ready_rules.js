@@ -4,7 +4,7 @@ import { useWords } from "./assets.js";
 
 const t = useWords("admin");
 
-/** The key of the label and the Lua source of each rule. @type {[string, string][]} */
+/** The common rules, each as the translation key of its label and its Lua source. @type {[string, string][]} */
 export const COMMON_RULES = [
     ["rule-limit", "rules.online(rules.max_per_customer(6))"],
     ["rule-orphans", "rules.online(rules.no_orphans { aisles = true })"],

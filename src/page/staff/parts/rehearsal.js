@@ -8,10 +8,11 @@ import { useWords } from "./assets.js";
 
 const t = useWords("admin");
 
-/** The report's fields for the kinds of difference. Each is also the key of its label. */
+/** The report's fields that count each kind of changed outcome. Each name is also the translation key of its label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
 
-/** Returns the list item for one kind of difference. @param {string} kind @param {Sum} sum @param {string|null} currency */
+/** Returns the list item for one kind of changed outcome, with the number of requests, seats and money affected.
+ * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
     const key = kind.endsWith("_now") ? "worth" : kind === "other_price" && (sum.money > 0 ? "more-in-total" : "less-in-total");
     return h("li", null, h("strong", null, sum.count), ` ${t(kind, { count: sum.count })}: ${t("seats", { count: sum.seats })}`,

@@ -33,8 +33,9 @@ const NEW_ENTRY = {
 /** Wraps a definition as a price list that is not stored yet. @param {Definition} definition @returns {PriceList} */
 const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [] });
 
-/** Returns an empty list. It has the currency, fees, taxes and staff tickets of the list that was changed last, because a venue
- * rarely varies those. @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. */
+/** Returns a new price list without prices. It copies the currency, fees, taxes and staff-only ticket types from the
+ * most recently changed list, because a venue rarely varies those.
+ * @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. */
 async function newList(lists, currency = "EUR") {
     const latest = lists.toSorted((a, b) => b.changed_at - a.changed_at)[0];
     /** @type {Definition} */
@@ -96,7 +97,8 @@ class PriceForm {
     currency() { return this.#list.definition.currency; }
     isDirty() { return this.#dirty; }
 
-    /** Shows the price fields for another chart. A list that is not stored yet drops the prices of other categories.
+    /** Shows the price fields for the categories of a newly chosen chart. If the price list has not been stored yet,
+     * its prices for other categories are deleted.
      * @param {{ categories: string[] }} chart */
     setChart({ categories }) {
         const { definition, price_list: id } = this.#list;
@@ -201,7 +203,8 @@ class PriceForm {
         this.#preview.update();
     }
 
-    /** Returns the section for one part of the definition, with a row for each entry and a button that adds one.
+    /** Returns the form section for the price list's ticket types, fees, taxes or codes. It has a row for each entry
+     * and a button that adds one. `first` is shown above the rows.
      * @param {Part} part @param {(entry: Entry, path: string) => HTMLElement[]} cells @param {HTMLElement} [first] */
     #part(part, cells, first) {
         const { definition } = this.#list, entries = definition[part];
@@ -228,7 +231,8 @@ class PriceForm {
             h("div", null, h("h3", null, t(part)), h("p", { class: "help" }, t(`${part}-help`))), first, rows, add);
     }
 
-    /** Shows below each price what a buyer pays for that ticket, if fees or taxes make it differ.
+    /** Shows the total that a buyer pays below each price field, if fees or taxes make it differ from the entered
+     * price.
      * @param {import("./price_preview.js").TicketPrice[]} prices */
     #showAllIn(prices) {
         const { types, currency } = this.#list.definition;

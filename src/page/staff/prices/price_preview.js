@@ -1,4 +1,4 @@
-/* The preview of the price form. The server prices a sample order with the code that it uses for sales. */
+/* The preview in the price form. The server prices a sample order in the same way as a real sale. */
 import { Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -92,7 +92,7 @@ export function createPreview(definition, onPrices) {
         fill(bill, h("p", { class: "soft" }, t("preview-empty")));
     }
 
-    // Choosing another sample is not an edit, so the surrounding form must not see it.
+    // Choosing another sample order is not an edit, so its input events must not reach the surrounding form.
     const element = h("section", { class: "price-preview", oninput: (/** @type {Event} */ event) => event.stopPropagation() },
         h("h3", null, t("preview")), controls, bill);
     return { element, update };

@@ -17,7 +17,9 @@ useStyles("arrange");
 /** @type {Record<Direction, string>} */
 const ARROWS = { forward: "↑", back: "↓", left: "←", right: "→" };
 
-/** Returns the levels that the seat map draws for a layout. @param {Layout} layout @param {string[][]} [chosen] */
+/** Returns a layout's section names as the seat map arranges them: one list per level, which is a line of sections that
+ * lie side by side.
+ * @param {Layout} layout @param {string[][]} [chosen] */
 function drawnLevels(layout, chosen) {
     /** @type {Parameters<typeof levelsOf>[0]} */
     const sections = new Map();
@@ -27,9 +29,9 @@ function drawnLevels(layout, chosen) {
     return levelsOf(sections, chosen);
 }
 
-/** Moves a section of the seat map one step, and returns the new levels (groups of sections that lie side by side), or null if it
- * cannot move that way. When it moves forward or back, a section that shares its level gets a level of its own, and a section
- * that is alone joins the next level.
+/** Moves a section of the seat map one step. Returns the new levels (lines of sections that lie side by side), or null
+ * if the section cannot move that way. Moving forward or back puts a section that shares its level on a new level, and
+ * merges a section that is alone into the adjacent level.
  * @param {string[][]} before @param {string} name @param {Direction} direction */
 function moved(before, name, direction) {
     const levels = before.map((level) => [...level]), at = levels.findIndex((level) => level.includes(name));

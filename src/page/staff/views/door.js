@@ -32,8 +32,9 @@ async function matchList(orders, event) {
         placesOf(order, event).length > SEATS_PER_MATCH && "…")))));
 }
 
-/** Looks up what staff have typed or scanned. A ticket, an order's ID or a seat's whole label starts the check-in. Anything else
- * lists its matches in `results`, because a name, or a seat such as A13 without its section, may belong to several orders.
+/** Looks up what door staff have typed or scanned. A ticket code, an order ID or a seat's full label starts the
+ * check-in. For other text, the matching orders are listed in `results`, because a name or a partial label such as A13
+ * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
     if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // A name can also have 20 letters.

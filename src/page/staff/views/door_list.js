@@ -51,7 +51,8 @@ class GuestList {
         this.complete = true;
     }
 
-    /** Returns the newest entries that match a search text, and whether those are all. @param {string} text */
+    /** Returns the newest guest list entries that match a search text. `complete` is false if there are more matches.
+     * @param {string} text */
     async find(text) {
         /** @type {{ order: string, status: string, more?: true }[]} */
         const rows = await runCommand("usher:search", { text: [text], event: this.event, limit: ORDERS_PER_PAGE });

@@ -1,4 +1,5 @@
-/* The form that creates a single event, which the policy prices, from a title, a start time and a seating plan. */
+/* The form that creates a single event from a title, a start time and a seating plan. Its prices come from the
+ * policy. */
 import { h } from "../../shared/dom.js";
 import { browserStore } from "../../shared/storage.js";
 import { runCommand, fetchAll } from "../data/ask.js";
@@ -14,7 +15,8 @@ const t = useWords("plans");
 /** The keys under which this browser remembers the choices for the next event. */
 const LAST_CURRENCY = "usher-event-currency", LAST_CHART = "usher-event-chart";
 
-/** Returns the currency of the last event that this browser created, or else that of the next event. */
+/** Returns the default currency for a new event: that of the last event created in this browser, or else that of the
+ * next upcoming event, or else EUR. */
 async function usualCurrency() {
     return browserStore.getItem(LAST_CURRENCY)
         ?? (await runCommand("usher:programme", { limit: 1 }).catch(() => null))?.dates[0]?.currency ?? "EUR";

@@ -4,8 +4,8 @@ import { runCommand } from "../data/ask.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
-/** `settings` are those without a default. `profile` lists the keys that must be in each node's profile, because passwords are
- * never stored in the cluster.
+/** A plugin that can be installed. `settings` lists its settings that have no default. `profile` lists the keys that
+ * must be set in each node's profile, because passwords are never stored in the cluster.
  * @typedef {{ name: string, settings?: string[], profile?: string[] }} Offer */
 
 const t = useWords("catalog");

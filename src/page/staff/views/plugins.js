@@ -12,7 +12,8 @@ import { pluginCatalog } from "./plugin_catalog.js";
 
 const t = useWords("admin");
 
-/** Returns a value as `plugin set` accepts it, or "" if there is none. @param {Setting} setting @param {any} value */
+/** Formats a setting's value as text for `plugin set`, or returns "" if the value is undefined.
+ * @param {Setting} setting @param {any} value */
 function textOf(setting, value) {
     if (value === undefined) return "";
     return setting.type === "json" ? JSON.stringify(value) : String(value);

@@ -43,7 +43,8 @@ class PolicyWorkspace {
     /** The files as they were last loaded or deployed, as JSON. */
     #savedFiles = "{}";
     #openFile = MAIN;
-    /** The active version. Deploys and rollbacks send it as `expect`, so they fail if another admin was faster. */
+    /** The active policy version. Deploys and rollbacks send it as `expect`, so they fail if another admin has deployed
+     * a version in the meantime. */
     #version = 0;
     result = h("div", { class: "stack" });
     tabs = h("div", { class: "tabs files", role: "group", "aria-label": t("files") });

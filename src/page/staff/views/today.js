@@ -18,7 +18,8 @@ useStyles("counter");
 
 const POLL_MS = 2000, EVENTS_PER_PAGE = 30;
 
-/** Returns a word for an event that is not simply on sale, or "". @param {Event} event */
+/** Returns a status label such as "sold out" for an event, or "" if the event is on sale as usual. @param {Event}
+ * event */
 function stateOf(event) {
     const { cancelled, production_draft: draft, online_sale: online } = event.attributes;
     const state = cancelled ? "cancelled" : draft ? "draft" : event.status !== "open" ? "closed"
@@ -56,7 +57,8 @@ function card(event, large) {
         h("span", { class: "what" }, name, note, revenue), bar.element, counts.element) };
 }
 
-/** Creates a list of events. `show` keeps the items of events that it has shown before, so that they keep the focus.
+/** Creates a list of events. Its `show` function reuses the elements of events that are already listed, so that the
+ * keyboard focus is not lost.
  * @param {boolean} large */
 function eventList(large) {
     const element = h("ul", { class: large ? "shows today" : "shows" });

@@ -18,8 +18,8 @@ useStyles("counter");
 
 const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100;
 
-/** Returns the arguments of `wait` that identify a customer. While a node runs a version that cannot store contact details, they
- * are written into the customer ID.
+/** Returns the arguments of the command `wait` that identify a customer. If the cluster cannot store contact details
+ * yet, as during an upgrade, the name and phone number become the customer ID.
  * @param {string} name @param {string} phone */
 async function customerArguments(name, phone) {
     if (await hasTicketCodes()) return { customer: newCustomer(), name, phone: phone || undefined };
@@ -49,7 +49,8 @@ function joinForm(event, added) {
     return form;
 }
 
-/** Returns a note about seats that are held for a customer from the list, whom staff may need to call.
+/** Returns a note that seats are held for a customer from the waiting list, with the phone number so that staff can
+ * call.
  * @param {Order} order @param {string} event */
 function offerNote(order, event) {
     return h("p", { class: "note" }, h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },

@@ -60,8 +60,8 @@ function zoneSelect(zone) {
         .map((name) => h("option", { value: name, selected: name === zone }, name.replaceAll("_", " "))));
 }
 
-/** Returns the form's initial values, which are those of the production to edit or copy. A new production gets the chart, the
- * time zone and the end of the online sale from the one that was added last.
+/** Returns the form's initial values, which are those of the production to edit or copy. For a new production, the
+ * chart, the time zone and the end of the online sale are copied from the most recently added production.
  * @param {{ id?: string, copyOf?: string }} target @returns {Promise<Partial<Production>>} */
 async function initialValues({ id, copyOf }) {
     if (id) return runCommand("usher:production", { id, picture_data: true });
@@ -74,7 +74,8 @@ async function initialValues({ id, copyOf }) {
     return { chart: last.chart, time_zone: last.time_zone, online_until: last.online_until };
 }
 
-/** The whole form. It saves in several steps, and remembers which have succeeded, so that it can be sent again after an error. */
+/** The form for a production. It saves in several steps and remembers which have succeeded, so that the user can submit
+ * it again after an error. */
 class ProductionForm {
     #chartName = h("input", { maxlength: 40, autocomplete: "off", placeholder: t("plan-name-example") });
     #errorSlot = h("div");

@@ -60,7 +60,8 @@ class Overview {
         this.#result.focus();
     }
 
-    /** Returns a button whose action resolves to a message if it has changed something.
+    /** Returns a button that runs the action `run`. If the action resolves to a message, the page is redrawn and shows
+     * it.
      * @param {string} label @param {Record<string, any>} attributes @param {() => Promise<string|undefined>} run */
     #button(label, attributes, run) {
         const button = h("button", attributes, label);

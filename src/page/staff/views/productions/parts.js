@@ -63,8 +63,9 @@ export function inputValue(when, timeZone) {
     return new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "short", timeZone }).format(when).replace(" ", "T");
 }
 
-/** Returns a production's picture, or its initial if it has none. The shop does not serve the picture of a draft, so that one is
- * requested with a command. @param {Production} production */
+/** Returns a production's picture, or the first letter of its title if it has no picture. The shop does not serve the
+ * pictures of drafts, so those are fetched with a command.
+ * @param {Production} production */
 export function poster(production) {
     if (!production.picture) return h("span", { class: "production-poster", "aria-hidden": "true" }, [...production.title][0]);
     const image = h("img", { class: "production-poster", alt: "", loading: "lazy" });

@@ -6,7 +6,8 @@ import { field } from "./parts.js";
 
 const t = useWords("productions");
 const TYPES = ["image/png", "image/jpeg", "image/webp"];
-/** A larger picture is converted. The server accepts twice as many bytes, but buyers load several pictures at once. */
+/** A picture that exceeds these limits is scaled down and converted to JPEG. The server accepts twice as many bytes,
+ * but buyers load several pictures at once. */
 const BYTES_MAX = 256 * 1024, SIDE_PIXELS_MAX = 1600;
 
 /** Returns a picture as a JPEG file, scaled by a factor. @param {ImageBitmap} bitmap @param {number} scale
@@ -21,7 +22,9 @@ function asJpeg(bitmap, scale) {
     return new Promise((resolve) => { canvas.toBlob(resolve, "image/jpeg", 0.82); });
 }
 
-/** Returns a picture as a data: URL that is small enough. Throws if the browser cannot decode the file. @param {File} file */
+/** Returns a picture as a data: URL, scaled down if it exceeds the size limits. Throws if the browser cannot decode the
+ * file.
+ * @param {File} file */
 async function fittingPicture(file) {
     const bitmap = await createImageBitmap(file);
     let scale = Math.min(1, SIDE_PIXELS_MAX / Math.max(bitmap.width, bitmap.height));

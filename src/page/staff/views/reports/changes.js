@@ -22,7 +22,8 @@ function wordFor(prefix, word) {
     return text === `${prefix}-${word}` ? word : text;
 }
 
-/** Returns who made a change. A key is marked as such, because it may have the same name as a user of the profile.
+/** Returns the name of the user who made a change. An API key is labelled as a key, because it may have the same name
+ * as a user in the profile.
  * @param {AuditEntry} entry */
 const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
 

@@ -18,7 +18,7 @@ import { DAY_MS, choiceField, dayField, emptyReport, filteredReport, formatDay, 
 const t = useWords("reports");
 
 const GROUPS = ["production", "event", "category", "type", "user"];
-/** The chart of a longer period has one bar for each month. */
+/** The longest period, in days, for which the chart has one bar per day. A longer period gets one bar per month. */
 const DAILY_BARS_MAX = 62;
 
 /** Returns the arguments of `sales` that select the period and the production. @param {Record<string, string>} filters */
