@@ -253,7 +253,8 @@ static void on_ready_response(void *arg, int ok, const char *text, size_t size)
     atomic_store(&w->state, ok ? 1 : 2);
 }
 
-/* Waits a few milliseconds. In USHER_CALLER mode, it also runs one event loop iteration. */
+/* Waits up to READY_PAUSE_MS. If the host program drives the event loop (USHER_CALLER mode), this
+ * function also runs one iteration of the loop. */
 static void wait_briefly(struct usher_node *u)
 {
     struct pollfd fd = { .fd = usher_fd(u), .events = POLLIN };
@@ -366,7 +367,8 @@ static void close_calls(struct usher_node *u)
     }
 }
 
-/* Frees the node after its event loop has ended, and records its error, if any. */
+/* Frees the node after its event loop has ended. If the node stopped because of a fatal error,
+ * stores the message for usher_error(). */
 static void end_node(struct usher_node *u)
 {
     struct error e = { 0 };

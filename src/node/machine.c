@@ -1,7 +1,8 @@
-/* Collects facts about this process for the vitals that nodes exchange.
+/* Collects facts about this process for the vitals, which are the health reports that nodes
+ * exchange.
  *
- * The number of open file descriptors is estimated from the lowest free one. That costs two system
- * calls, and is exact unless a lower descriptor has been closed. */
+ * The number of open file descriptors is estimated from the lowest free descriptor. That costs two
+ * system calls, and is exact unless a lower descriptor has been closed. */
 #include "node/machine.h"
 
 #include <fcntl.h>
@@ -32,6 +33,8 @@ void machine_init(struct machine *m, uint64_t profile_hash)
     mem_free(bytes);
 }
 
+/* Fills in this process's part of the node's health report `v`: the time zone data version, the
+ * hashes of the profile and the executable, and the file descriptor usage. */
 void machine_vitals(const struct machine *m, struct cluster_vitals *v)
 {
     struct rlimit limit;

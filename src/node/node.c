@@ -83,8 +83,8 @@ static void jobs_ended(void *arg)
     end_loop(n);
 }
 
-/* Waits for file writes of the scripts and the service to finish, because those jobs use memory
- * that is freed next. */
+/* Continues the shutdown after the cluster has stopped. It waits for the background file writes of
+ * the scripts and the service, because those writes use memory that is freed next. */
 static void cluster_stopped(void *arg)
 {
     struct node *n = arg;
@@ -133,8 +133,8 @@ static void on_drained(void *arg) { close_clients(arg); }
 
 static void on_drain_timeout(uv_timer_t *timer) { close_clients(timer->data); }
 
-/* Called when the leadership transfer or the scripts' `stop` hooks have finished. Once both have,
- * it starts draining the client connections. */
+/* Counts one of the two parallel shutdown steps as finished: the leadership transfer or the
+ * scripts' `stop` hooks. Once both have finished, starts draining the client connections. */
 static void stop_step(struct node *n)
 {
     if (--n->stop_waits == 0) {
@@ -458,8 +458,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     }
 }
 
-/* Called while a slow policy blocks the event loop, so that the followers still hear from this
- * node. */
+/* Keeps the followers hearing from this node while a slow policy blocks the event loop. */
 static void on_policy_busy(void *arg)
 {
     const struct node *n = arg;

@@ -28,8 +28,8 @@ int node_start(const struct node_options *o, struct node **out, struct error *e)
  * progress. */
 int node_run(struct node *n, struct error *e);
 
-/* The parts of node_run(), for a program with its own event loop or thread. Call them on the loop's
- * thread. */
+/* node_loop() and the functions below it replace node_run() in a program that has its own event
+ * loop or thread. Call them on the loop's thread. */
 struct uv_loop_s *node_loop(struct node *n);
 struct service *node_service(struct node *n);
 void node_stop(struct node *n); /* Starts the shutdown, like SIGTERM. Idempotent. */

@@ -70,8 +70,9 @@ static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsig
     (void)snprintf(out, ADDRESS_BYTES_MAX + 8, v6 ? "[%s]:%u" : "%s:%u", host, port);
 }
 
-/* Returns the HTTP addresses of the other nodes as a NULL-terminated array. They can be computed
- * because all nodes use the same profile. */
+/* Returns the HTTP addresses of the other nodes as a NULL-terminated array. All nodes use the same
+ * profile, so this node can compute their addresses. `first_port` is the HTTP port of the first
+ * node on each host. */
 static char **peer_http_addresses(const struct config *config, const char *address,
                                   unsigned first_port)
 {
