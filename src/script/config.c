@@ -29,7 +29,8 @@
 #define CONFIG_BYTES_MAX        ((size_t)64 << 20)
 #define CONFIG_INSTALLED        "/etc/usher/config.lua"
 
-/* The profile that is used if there is no file. It is enough for a first try on one machine. */
+/* The built-in profile, which is used if there is no configuration file. It is enough for trying
+ * Usher on one machine. */
 static const char built_in[] =
     "return { default = { nodes = { 'localhost:6000', 'localhost:6001', 'localhost:6002' },"
     " web = { listen = 'localhost:8000' } } }";
@@ -215,7 +216,8 @@ static void check_time_zone(lua_State *L, const struct config *config)
     }
 }
 
-/* Loads the struct config_source that is passed as argument 1. Runs under pcall. MAY_RAISE */
+/* Runs and validates a configuration file, and fills in the struct config. Argument 1 points to the
+ * struct config_source that describes the file. Runs under pcall. MAY_RAISE */
 static int load_protected(lua_State *L)
 {
     struct config_source *source = lua_touserdata(L, 1);
@@ -267,7 +269,9 @@ static bool has_json_beside(char out[PATH_MAX])
     return access(out, F_OK) == 0;
 }
 
-/* Returns the path of the file to load, which may point into `beside`, or NULL after an error. */
+/* Returns the path of the configuration file to load, or NULL after an error. If `file` is NULL, it
+ * searches the default locations. `beside` is a buffer for the path of a config.json next to the
+ * executable, and the result may point into it. */
 static const char *find_file(const char *file, char beside[PATH_MAX], struct error *e)
 {
     if (file != NULL) {

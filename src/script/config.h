@@ -90,12 +90,14 @@ struct config_secret {
     char *name, *value;
 };
 
-/* What the profile gives to one plugin. */
+/* The secrets and the allowed URLs that the profile configures for one plugin. */
 struct config_plugin {
     char *name;
     struct config_secret *secrets;
     size_t secrets_count;
-    bool narrowed;   /* Whether `outgoing` was given. If not, the profile's own list applies. */
+    /* True if the profile sets `outgoing` for this plugin. Otherwise the profile's general
+     * `outgoing` list applies. */
+    bool narrowed;
     char **outgoing; /* The URLs that the plugin may request. */
 };
 
@@ -114,11 +116,13 @@ struct config {
     struct config_plugin *plugins; /* Sorted by name. */
     size_t plugins_count;
     uint64_t election_timeout_ms;
-    uint64_t snapshot_bytes; /* 0 if the threshold follows the size of the last snapshot. */
+    /* The log size that triggers a snapshot, or 0 to derive it from the size of the last
+     * snapshot. */
+    uint64_t snapshot_bytes;
     uint64_t replay_window_ms, replay_bytes; /* `replay_bytes` is 0 for the default. */
-    uint64_t keep_ended_ms;                  /* 0 for the default. */
+    uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for the default. */
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
-    struct buf json;     /* The profile in long form, without secrets. */
+    struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
     uint64_t alike_hash_without_scripts;
 };
@@ -127,13 +131,14 @@ struct config {
 #define CONFIG_BUILT_IN "(built in)"
 
 /* Loads `profile` (NULL means "default") from `file`. If `file` is NULL, it tries ./config.lua,
- * then the installed file, then the built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or
- * ERR_BADARG. The message names the file and the key. After success, call config_free(). */
+ * ./config.json, /etc/usher/config.lua and a config.json next to the executable, and then uses the
+ * built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or ERR_BADARG. The message names the file and
+ * the key. After success, call config_free(). */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e);
 /* What `usher demo` changes in a profile. */
 struct config_changes {
-    /* Is added to the ports of all nodes and of the HTTP listener, so that several clusters can run
-     * on one machine. */
+    /* This number is added to the ports of all nodes and of the HTTP listener, so that several
+     * clusters can run on one machine. */
     unsigned port_shift;
     bool demo; /* Allows test payments, and replaces the mail relay with a mailbox. */
 };

@@ -19,9 +19,12 @@ enum field_kind {
 };
 
 struct config_field {
-    const char *path; /* The key, with dots between nested tables. NULL ends a table of rows. */
+    /* The key, with dots between nested tables. A NULL path ends an array of fields. */
+    const char *path;
     size_t offset;
-    size_t count_offset; /* The size_t member that receives a list's length, or 0 if none. */
+    /* The offset of the size_t member that receives a list's length, or 0 if there is no such
+     * member. */
+    size_t count_offset;
     const char *const *names;
     const struct config_field *fields;
     size_t record_bytes;

@@ -22,10 +22,14 @@ struct http_call {
     const char *const *headers; /* NULL-terminated array of "Name: value"; may be NULL */
     struct span body;
     bool has_body;
-    bool deduplicated; /* the receiver detects repeats, so it may be resent whatever its method */
+    /* True if the receiver detects duplicates, so the request may be resent whatever its method. */
+    bool deduplicated;
     unsigned timeout_ms;
-    bool own; /* made by the node or a plugin, so it does not count toward the scripts' limit */
-    /* If not NULL, a NULL-terminated list of addresses of which one must also allow the URL. */
+    /* True if the node or a plugin makes the request. It then does not count toward the scripts'
+     * limit. */
+    bool own;
+    /* If not NULL, a NULL-terminated allowlist of addresses. The URL must match one of them, and
+     * must be allowed by the profile too. */
     const char *const *only;
     /* Called once on the event loop, never before call() has returned. */
     void (*cb)(void *arg, const struct http_reply *r);

@@ -10,7 +10,7 @@ struct mail_call {
     const char *sender;            /* The address that receives bounces. */
     const char *const *recipients; /* A NULL-terminated array of addresses. */
     struct span message;           /* The complete message (RFC 5322), with CRLF line endings. */
-    const char *user, *password;   /* These replace the profile's login, unless they are NULL. */
+    const char *user, *password;   /* If not NULL, these replace the profile's SMTP credentials. */
     /* Called once on the event loop, never before send() has returned. `e` is NULL if the relay
      * accepted the message. Otherwise its code is ERR_DENIED if the relay rejected it permanently,
      * ERR_UNKNOWN if the relay may have accepted it, or ERR_UNREACHABLE if it can be retried. */
@@ -21,8 +21,9 @@ struct mail_call {
 struct mail_sink {
     void *arg;          /* The first argument of the functions below. */
     const char *sender; /* The profile's default From header. */
-    /* Starts sending a copy of `call`, and sets *id for cancel(). Fails immediately, without a
-     * callback, with ERR_BUSY, ERR_TOOBIG or ERR_NOMEM. It is NULL if the profile has no relay. */
+    /* Starts sending a copy of `call`, and sets *id for cancel(). It may fail immediately, without
+     * a callback, with ERR_BUSY, ERR_TOOBIG or ERR_NOMEM. This pointer is NULL if the profile has
+     * no mail relay. */
     int (*send)(void *arg, const struct mail_call *call, uint64_t *id, struct error *e);
     /* Aborts a message, whose callback is then not called. The relay may still have received it. */
     void (*cancel)(void *arg, uint64_t id);

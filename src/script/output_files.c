@@ -34,7 +34,8 @@ struct file_op {
 struct file_queue {
     struct env *env;
     struct env_job job;
-    QUEUE(struct file_op) ops; /* While `busy` is true, the background job owns the first. */
+    /* The queued writes. While `busy` is true, the background job owns the first one. */
+    QUEUE(struct file_op) ops;
     bool busy;
     uint64_t rotate_bytes;
     char dir[4096]; /* The node's data directory. */

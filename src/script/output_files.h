@@ -6,8 +6,8 @@
 
 #include "script/script_impl.h"
 
-/* Creates a write queue for files under `dir`. Files are rotated at `rotate_bytes`, or at a default
- * size if that is 0. Returns NULL if memory runs out. */
+/* Creates a write queue for files under `dir`. A file is rotated before it would exceed
+ * `rotate_bytes`. Returns NULL if memory runs out. */
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes);
 void file_queue_free(struct file_queue *q); /* The queue must be idle. */
 bool file_queue_idle(const struct file_queue *q);

@@ -56,9 +56,10 @@ struct route_output {
 
 #define ROUTE_ALLOW_BYTES 64
 
-/* Finds the route for a request. Returns 0 and a call that the caller must release, ERR_NOTFOUND,
- * or ERR_NOTREADY if the plugin is enabled but is not running on this node. With ERR_NOTFOUND,
- * `allow` receives the methods that the path has, which may be none. */
+/* Finds the route for a request. On success, returns 0 and sets *out to a call that the caller must
+ * release. Returns ERR_NOTREADY if the plugin is enabled but is not running on this node. Returns
+ * ERR_NOTFOUND if no route matches, and then writes the methods that the path supports, if any, to
+ * `allow`. */
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES]);
 const struct route_terms *route_call_terms(const struct route_call *c);

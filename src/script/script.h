@@ -24,7 +24,8 @@ struct scripts_options {
     const struct policy *policy; /* The node's active policy. May be NULL. */
     const char *const *files;    /* The profile's `scripts`, NULL-terminated. May be NULL. */
     struct span config_json;     /* The profile without secrets, as `config` shows it. */
-    const struct config *config; /* For the secrets of plugins. May be NULL; must outlive `out`. */
+    /* Provides the secrets of plugins. It may be NULL, and must outlive the struct scripts. */
+    const struct config *config;
     const char *profile;
     const char *version;
     const char *dir;           /* The data directory. append() writes to files/ inside it. */
@@ -35,7 +36,8 @@ struct scripts_options {
 /* Returns whether `path` names a script that is built into the binary. */
 bool script_is_shipped(const char *path);
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e);
-void scripts_free(struct scripts *s);             /* No background job of its env may be running. */
+/* Frees all scripts. No background job of the node's env may be running. */
+void scripts_free(struct scripts *s);
 uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, hooks and timers. */
 /* Appends the metrics of jobs, in the Prometheus text format. */
 void scripts_metrics(const struct scripts *s, struct buf *out);
@@ -43,8 +45,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out);
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Returns a hash of the texts of the profile's scripts that are running. It is never 0. */
 uint64_t scripts_hash(const struct scripts *s);
-/* Returns the hash of the profile that the node runs since a reload changed its list of scripts, or
- * 0 if there was no reload. */
+/* Returns the hash of the profile that matches this node after the latest `scripts reload`. Returns
+ * 0 if no reload has updated that hash, in which case the hash from startup still applies. */
 uint64_t scripts_reloaded_profile_hash(const struct scripts *s);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
@@ -55,8 +57,8 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
 /* Kills a node command whose client has disconnected. The command still sends a response. */
 void scripts_node_cancel(void *arg, struct request *r);
 
-/* Loads, replaces or stops plugins soon, if the store's plugins have changed. Call it at the start,
- * after each commit and after a restore. */
+/* Schedules loading, replacing or stopping plugins if the plugins in the store have changed. Call
+ * it at startup, after each commit and after a restore. */
 void scripts_update_plugins(struct scripts *s);
 /* Returns the flags for cluster_vitals.policy_state that describe the routes and timers of plugins.
  */
@@ -77,8 +79,9 @@ void scripts_tap(struct scripts *s, const struct script_tap *tap);
 /* Fires the `start` hook and starts the timers. Call it when the node begins serving, before any
  * commit or role event. */
 void scripts_begin(struct scripts *s);
-/* Starts only the timers, which needs no cluster. They do not start at load time, because an active
- * timer would keep a node that failed to start from exiting. */
+/* Starts the scripts' timers without firing the `start` hook, so no cluster is needed. Timers do
+ * not start when a script loads, because an active timer would keep a node that failed to start
+ * from exiting. */
 void scripts_start_timers(struct scripts *s);
 /* Fires the `commit` hook. Call it from service_events.committed, where store_changes() is
  * valid. */
@@ -118,8 +121,10 @@ struct session;
  * sessions are open. */
 struct session *scripts_session_new(struct scripts *s, const struct policy_user *user,
                                     struct error *e);
-uint64_t *scripts_session_seen(struct session *x); /* Returns its seen_index (see request.h). */
-void scripts_session_free(struct session *x);      /* Kills its tasks without calling done(). */
+/* Returns a pointer to the newest log index that the session has seen (see request.h). */
+uint64_t *scripts_session_seen(struct session *x);
+/* Frees the session, and kills its tasks without calling their done(). */
+void scripts_session_free(struct session *x);
 
 /* Runs one console line. The line is a command if it starts with a command name that is not
  * followed by one of `= ( . [ : ,`. Otherwise it is Lua, and a leading `=` forces that. An
@@ -155,7 +160,8 @@ struct client_script {
 /* Like scripts_run(), but the script can also require its modules and `usher.script`. */
 struct task *scripts_run_client(struct session *x, const struct client_script *script,
                                 const struct task_events *on, void *arg);
-void scripts_kill(struct task *t, const char *why); /* done() is called later. */
+/* Kills a task. Its done() callback runs later. */
+void scripts_kill(struct task *t, const char *why);
 /* Applies flow control. A paused task runs until its next output and then waits. */
 void scripts_pause(struct task *t, bool paused);
 

@@ -35,7 +35,7 @@ struct scripts {
     struct vm *vms, *shipped; /* All Lua states, and the one with the built-in commands. */
     bool sweep;               /* A retired VM may be ready to close. */
     size_t sessions;          /* Number of open sessions. */
-    unsigned dry_runs;        /* Number of copies of the state that scripts have. */
+    unsigned dry_runs;        /* Number of dry runs that hold a copy of the state. */
     uint64_t errors;          /* Number of errors in all VMs, including closed ones. */
 
     struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */
@@ -46,11 +46,11 @@ struct scripts {
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
     struct env_defer skip_pause;  /* Makes `turn` fire in the next event loop iteration. */
-    bool computing;               /* The last turn left a task ready to run. */
-    uint64_t activity;            /* The result of sink.activity() after the last turn. */
-    uint64_t busy_until_ms;       /* Until this monotonic time, the node does not count as idle. */
-    bool halting;                 /* No new task may start. */
-    void (*halted)(void *arg);    /* The pending callback of scripts_halt(), or NULL. */
+    bool computing;    /* A task was still ready to run after the last pass over the run queue. */
+    uint64_t activity; /* The result of sink.activity() after the last pass over the run queue. */
+    uint64_t busy_until_ms;    /* Until this monotonic time, the node does not count as idle. */
+    bool halting;              /* No new task may start. */
+    void (*halted)(void *arg); /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;
 
     struct env_timer *tick;   /* Polls for snapshots, saves the cursor and drives scripts_stop(). */

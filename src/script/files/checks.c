@@ -35,7 +35,8 @@ struct call_group {
     struct script_call *calls;
     size_t capacity, count, running;
     bool checks;
-    /* The user they run as. It is a copy, because the caller may end first. */
+    /* The user that the calls run as. It is a copy, because the calling task may end before the
+     * calls do. */
     struct user_copy user;
 };
 
@@ -123,8 +124,9 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
-/* Records the error of a `doctor` check or completion function that has ended, if any. After the
- * last call of its group, it passes all results to the waiting task. */
+/* Handles the end of one call of a script's function (a `doctor` check or a completion function).
+ * If the call failed, stores its error. If no other call of the group is still running, passes the
+ * group's results to the waiting task. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct script_call *q = arg;
@@ -181,9 +183,9 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
     return p;
 }
 
-/* Starts a task that passes the script's function `fn` (a registry reference) and `text` to the
- * script runtime's `function`. `what` names the task. It runs to completion even if the calling
- * task is killed. */
+/* Starts a task that runs the script's function `fn` (a registry reference) with the argument
+ * `text`. `function` names the wrapper in the script runtime that calls `fn`, and `what` is the
+ * task's name. The new task runs to completion even if the calling task is killed. */
 static void start_call(struct call_group *p, struct vm *vm, const char *what, const char *function,
                        int fn, struct span text)
 {

@@ -67,7 +67,8 @@ int script_read(struct env *env, const struct script_file *file, struct buf *out
 
 /* ---- Running a file once --------------------------------------------------------------------- */
 
-/* Compiles the script into a coroutine and anchors it in the registry. Runs in protected mode. */
+/* Compiles the script into a coroutine, and stores the coroutine in the Lua registry so that it is
+ * not garbage-collected. Runs in protected mode. */
 static int begin_protected(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
@@ -225,7 +226,8 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     if (code != 0) {
         file->vm = NULL;
         if (l.vm != NULL) {
-            l.vm->loading = true; /* This keeps its commands out of the registry. */
+            /* Marking the VM as loading keeps its commands out of the registry. */
+            l.vm->loading = true;
             vm_retire(l.vm);
         }
         (void)commands_publish(s, NULL);

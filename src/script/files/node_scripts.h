@@ -23,7 +23,8 @@ struct script_file *script_files_new(const char *const *paths, size_t *count);
 void script_files_free(struct script_file *files, size_t count);
 int files_load(struct scripts *s, const char *const *paths, struct error *e);
 void files_free(struct scripts *s);
-void reload_free(struct scripts *s); /* No background job of the reload may be running. */
+/* Frees the state of an unfinished reload. Its background job must not be running. */
+void reload_free(struct scripts *s);
 /* The Lua functions node.scripts() and node.reload(). */
 int node_scripts(lua_State *L);
 int node_reload(lua_State *L);

@@ -30,7 +30,9 @@ struct reload {
     size_t count, at;
     struct buf *texts; /* The text of each new script. */
     size_t texts_count;
-    uint64_t profile_hash; /* The hash to report after the swap, or 0 to keep the current one. */
+    /* The profile hash that the node reports once the new scripts are active, or 0 to keep the
+     * current hash. */
+    uint64_t profile_hash;
     struct error profile_error; /* Why the profile could not be read, if its code is not 0. */
     struct script_load load;
     uint64_t owner; /* ID of the task that started the reload. */
@@ -77,7 +79,8 @@ static void read_script_list(struct reload *r)
     }
     script_files_free(r->files, r->count);
     r->files = script_files_new((const char *const *)now.scripts, &r->count);
-    /* If only the list of scripts has changed, the node will match the whole new profile. */
+    /* If only the list of scripts has changed, the node matches the new profile after the reload,
+     * so it can report that profile's hash. */
     r->profile_hash =
         now.alike_hash_without_scripts == running->alike_hash_without_scripts ? now.alike_hash : 0;
     config_free(&now);
@@ -190,8 +193,8 @@ static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
     return await_yield(L, a, read_done);
 }
 
-/* Loads the new scripts for one time slice. Returns to Lua true when all are loaded, false if it
- * must be called again, or nil, message, code. */
+/* Loads the new scripts for one time slice. The Lua caller gets true when all scripts are loaded,
+ * false if it must call again, or nil, message, code after an error. */
 static int reload_step(lua_State *L, struct scripts *s)
 {
     struct reload *r = s->reload;
@@ -268,7 +271,7 @@ static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e
 }
 
 /* Replaces the old scripts with the new ones, and restores the old ones if the new commands cannot
- * be registered. Returns to Lua true, or nil, message, code. */
+ * be registered. The Lua caller gets true on success, or nil, message, code. */
 static int reload_swap(lua_State *L, struct scripts *s)
 {
     struct reload *r = s->reload;

@@ -15,8 +15,9 @@ static void put_raw(struct buf *b, struct span json)
     buf_put(b, json.len > 0 ? json.data : "null", json.len > 0 ? json.len : 4);
 }
 
-/* Writes a transaction's "emits" list and its "policy" version. The version comes from the last
- * take or reseat effect that has one, and defaults to `active`. */
+/* Writes the JSON members "emits" and "policy" of a transaction. The policy version comes from the
+ * last EFFECT_TAKE or EFFECT_RESEAT that records a version. It defaults to `active`, the version of
+ * the active policy. */
 static void put_effects(struct buf *b, struct span effects, uint32_t active, struct buf *scratch)
 {
     struct reader r;

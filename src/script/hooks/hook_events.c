@@ -17,7 +17,7 @@
 #include "script/output_files.h"
 
 #define CURSOR_FILE  "hooks"
-/* The cursor is saved every this many ticks, which is once per second. */
+/* The number of timer ticks between two saves of the commit cursor. This is one second. */
 #define CURSOR_TICKS 5
 
 struct hook_state {
@@ -44,7 +44,8 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 enum audience {
     EVERY_HANDLER,
     ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
-    /* The commit is at or before the cursor, so the other handlers already had it. */
+    /* Used for a commit at or before the saved cursor, which the other handlers received before the
+     * restart. */
     LEADER_ONLY_HANDLERS
 };
 
@@ -152,7 +153,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         job_runner_committed(x->jobs);
     }
     if (x->leader_hook_pending &&
-        term == x->reported_term) { /* The first entry of its term has committed. */
+        term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
     if (replayed) {
@@ -190,7 +191,8 @@ static uint64_t current_cursor(const struct scripts *s, bool *any)
     return cursor;
 }
 
-/* Writes the log index up to which commits have been handled to a file, if it has advanced. */
+/* Saves the commit cursor (the log index up to which commits have been handled) in its file, if the
+ * cursor has advanced. */
 static void save_cursor(struct scripts *s)
 {
     bool any;
@@ -230,6 +232,8 @@ static bool read_cursor(struct scripts *s, uint64_t *cursor)
 
 /* ---- Other events ---------------------------------------------------------------------------- */
 
+/* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
+ * node is the new leader, the hook is delayed until the first entry of its term has committed. */
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term)
 {
     struct hook_state *x = s->hooks;
@@ -252,6 +256,7 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
     }
 }
 
+/* Fires the `restore` hook after a snapshot has replaced the store. */
 void scripts_restored(struct scripts *s, const struct store *store)
 {
     struct buf json = BUF_INIT;
@@ -268,6 +273,7 @@ void scripts_restored(struct scripts *s, const struct store *store)
     deliver_json(s, "restore", &json);
 }
 
+/* Fires the `policy` hook after the policy `version` has become active on this node. */
 void scripts_policy(struct scripts *s, uint32_t version)
 {
     struct buf json = BUF_INIT;
@@ -404,6 +410,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
     }
 }
 
+/* Runs the periodic work of the hooks: it detects new snapshots and saves the commit cursor. During
+ * shutdown, it checks whether the handlers have finished instead. */
 void hooks_tick(struct scripts *s)
 {
     if (s->hooks->stopped != NULL) {

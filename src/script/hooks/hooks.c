@@ -60,8 +60,8 @@ static void item_free(struct hook_item *it)
 
 static const struct task_events handler_events;
 
-/* Starts the task that consumes a handler's queue. h->task stays NULL if that is not possible
- * now. */
+/* Starts the task that consumes a handler's queue. If the task cannot be started now, h->task stays
+ * NULL. */
 static void start_runner(struct handler *h)
 {
     char name[64];
@@ -73,6 +73,8 @@ static void start_runner(struct handler *h)
     }
 }
 
+/* Queues an event for a handler, and starts or wakes the handler's task. If the queue is full, the
+ * event is dropped and counted as missed. */
 void handler_enqueue(struct handler *h, struct hook_payload *p)
 {
     if (h->vm->scripts->halting) {
@@ -132,8 +134,8 @@ bool handler_idle(const struct handler *h) { return h->working == NULL && h->eve
 
 /* ---- The handler's coroutine -------------------------------------------------------------- */
 
-/* Returns a handler's next event and the number of missed ones to Lua, with a new budget. Yields
- * while the queue is empty. */
+/* Returns a handler's next event to Lua, with the number of events that were dropped before it, and
+ * resets the task's instruction budget. Yields while the queue is empty. */
 static int next_continue(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -342,7 +344,8 @@ int host_every(lua_State *L)
     luaL_argcheck(L, at < ms, 4, "the time of day must be within the period");
     const char *zone = luaL_optstring(L, 5, "UTC");
     struct handler *h = handler_new(L, "every", leader_option(L, 3));
-    if (script_vm(L)->kind == VM_PLUGIN) { /* A plugin's timer has a name instead of a line. */
+    /* A plugin's timer is identified by its label instead of FILE:LINE. */
+    if (script_vm(L)->kind == VM_PLUGIN) {
         lua_getfield(L, 3, "label");
         (void)snprintf(h->where, sizeof h->where, "%s", luaL_checkstring(L, -1));
     }
@@ -393,8 +396,9 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 
 /* ---- Timers, cleanup and reload -------------------------------------------------------------- */
 
-/* Returns the first moment after `after_ms` at which the handler's zone shows its time of day. On
- * the day of a clock change, a skipped time moves forward and a repeated time counts once. */
+/* Returns when a daily timer next fires: the first moment after `after_ms` at which the local time
+ * in h->zone is h->at_ms. If a clock change skips that time, the timer fires later. If a clock
+ * change repeats that time, the timer fires only once. */
 static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
 {
     for (int64_t day = after_ms / 86400000 - 2;; day++) {
@@ -436,7 +440,7 @@ static void on_every(void *arg)
     if (h->vm->retired || (h->leader_only && !(s->role == ROLE_LEADER))) {
         return;
     }
-    /* The task limit was reached on the previous attempt. */
+    /* An event is queued, but the task limit kept the handler's task from starting. Try again. */
     if (h->task == NULL && h->events.first != NULL) {
         start_runner(h);
     }

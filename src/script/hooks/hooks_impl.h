@@ -31,9 +31,11 @@ struct handler {
     char where[160];                  /* The FILE:LINE that registered the handler. */
     int fn;                           /* Registry reference to the Lua function. */
     bool leader_only;
-    bool failing, failed_now; /* The last call failed; the current call has failed. */
-    uint64_t period_ms;       /* The timer's period, or 0 for a hook. */
-    int64_t at_ms;            /* Time of day of a daily timer, or -1 for an interval timer. */
+    /* `failing` is true if the last call failed, and `failed_now` if the current call has
+     * failed. */
+    bool failing, failed_now;
+    uint64_t period_ms; /* The timer's period, or 0 for a hook. */
+    int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */
     char zone[TIME_ZONE_NAME_BYTES]; /* The time zone of `at_ms`. */
     struct env_timer *timer;
     struct task *task;              /* The handler's coroutine, or NULL until it has work. */

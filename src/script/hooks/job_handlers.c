@@ -19,7 +19,9 @@ struct job_task {
     struct handler *handler;
     struct job_attempt *attempt;
     struct job_outcome outcome;
-    char error[JOB_ERROR_BYTES_MAX * 4]; /* It is truncated only after secrets are removed. */
+    /* Larger than the stored error, because the message is truncated only after secrets are
+     * removed. */
+    char error[JOB_ERROR_BYTES_MAX * 4];
 };
 
 /* Returns the owner of the job queues that a VM serves: its plugin, or else the policy. */
@@ -61,7 +63,8 @@ int host_on_job(lua_State *L)
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "on_job()");
     for (const struct vm *vm = own->scripts->vms; vm != NULL; vm = vm->next) {
-        /* During a reload, the other scripts are those that are being loaded with this one. */
+        /* A job name may have only one handler in this VM and, for a node script, in the other node
+         * scripts. During a reload, only the newly loaded scripts count. */
         bool rival = vm == own || (own->kind == VM_SCRIPT && vm->kind == VM_SCRIPT &&
                                    !vm->retired && vm->loading == (own->scripts->reload != NULL));
         const struct handler *other = rival ? handler_in(vm, name) : NULL;
@@ -171,8 +174,9 @@ struct job_runner *job_handlers_start(struct scripts *s)
     return job_runner_new(&o);
 }
 
-/* Implements node.jobs(), which lists the queues as this node has stored them, even without a
- * leader. Each has `handled`, which tells whether this node could run its jobs. */
+/* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
+ * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
+ * second result holds the limits per owner. */
 int node_jobs(lua_State *L)
 {
     struct vm *vm = script_vm(L);

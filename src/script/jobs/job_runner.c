@@ -21,12 +21,13 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define SOON_MS  1  /* The delay of the pass that follows a commit or an outcome. */
-#define BATCH_MS 5  /* How long an outcome waits for others. */
+#define SOON_MS  1 /* The delay of the pass that follows a commit or an outcome. */
+/* How long a job's outcome waits so that it can be sent in a batch with others. */
+#define BATCH_MS 5
 #define PAUSE_MS 20 /* The delay while a new leader is not ready. */
-#define IDLE_MS                                                                                    \
-    1000 /* The longest delay, after which new handlers and clock steps are noticed.               \
-          */
+/* The longest delay between passes. It bounds how late new handlers and clock changes are
+ * noticed. */
+#define IDLE_MS  1000
 
 enum attempt_state { ATTEMPT_RUNNING, ATTEMPT_FINISHED, ATTEMPT_SENT };
 
@@ -50,19 +51,23 @@ struct job_runner {
     bool pass_soon, send_scheduled, sending;
     struct job_attempt *attempts;
     size_t attempts_count, running;
-    struct buf queues; /* The struct due_queue of the current pass. */
-    size_t turn;       /* Rotates which queue starts first. */
+    /* An array of struct due_queue: the queues with a due job in the current pass. */
+    struct buf queues;
+    size_t turn; /* The index of the queue that may start a job first in the next pass. */
     struct request request;
     struct span argv[2];
     struct buf batch;
-    size_t batch_max; /* The most outcomes in a request. It shrinks while requests fail. */
+    /* The maximum number of outcomes in one `finish-jobs` request. It shrinks while requests
+     * fail. */
+    size_t batch_max;
     uint64_t succeeded, failed;
     struct log_limit failure_log_limit;
 };
 
 static uint64_t mono_ms(const struct job_runner *r) { return r->o.env->ops->mono_ms(r->o.env); }
 
-/* Returns the time against which jobs are due. Entries can be ahead of this node's clock. */
+/* Returns the current time for deciding whether a job is due. It is the later of this node's clock
+ * and the time of the newest log entry, which can be ahead of that clock. */
 static uint64_t cluster_time_ms(const struct job_runner *r)
 {
     uint64_t wall = r->o.env->ops->wall_ms(r->o.env);
@@ -257,7 +262,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
         wake_after(p, job->due_ms - p->now_ms);
         found = false;
     }
-    /* JR1: The leader's store includes the entries in flight. Their commit causes another pass. */
+    /* JR1: Start only jobs whose log entry has committed, because the leader's store also contains
+     * uncommitted entries. Their commit triggers another pass. */
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
@@ -294,7 +300,8 @@ static bool has_capacity(const struct job_runner *r, const struct job_queue *q)
            (of_owner == 0 || r->running < JOBS_RUNNING_MAX);
 }
 
-/* Starts an attempt of `job`. Returns false if the executor or the memory does not allow it. */
+/* Starts an attempt of `job`. Returns false if the executor cannot start it now or memory runs
+ * out. */
 static bool start_attempt(struct job_runner *r, void *handler, const struct job *job)
 {
     struct job_attempt *a = mem_zalloc(sizeof *a);
@@ -372,7 +379,8 @@ static void run_pass(void *arg)
     struct job_runner *r = arg;
     struct cluster_status status;
     cluster_status(r->o.cluster, &status);
-    /* A leader whose clock is ahead would start jobs before their time. */
+    /* Start no jobs unless the leader is ready. A leader whose clock is ahead, for example, would
+     * start them too early. */
     bool ready = cluster_is_ready_leader(r->o.cluster);
     struct job_pass p = { .runner = r,
                           .store = cluster_store(r->o.cluster),
@@ -389,6 +397,8 @@ static void run_pass(void *arg)
     }
 }
 
+/* Schedules a search for due jobs after a commit, which may have added some. It does nothing unless
+ * this node is the leader and has stored jobs. */
 void job_runner_committed(struct job_runner *r)
 {
     if (r->leads && !r->pass_soon && jobs_exist(cluster_store(r->o.cluster))) {
@@ -396,6 +406,8 @@ void job_runner_committed(struct job_runner *r)
     }
 }
 
+/* Handles a change of this node's Raft role. A leader schedules a search for due jobs. Any other
+ * node cancels its running jobs and stops looking for new ones. */
 void job_runner_role(struct job_runner *r, int role)
 {
     r->leads = role == ROLE_LEADER;
@@ -403,7 +415,8 @@ void job_runner_role(struct job_runner *r, int role)
         schedule_pass(r);
         return;
     }
-    /* The next leader starts these jobs again. Finished ones are still reported to it. */
+    /* The next leader restarts the jobs that are running here. The outcomes of finished jobs are
+     * still sent to that leader. */
     free_attempts_in(r, ATTEMPT_RUNNING);
     r->o.env->ops->timer_stop(r->pass_timer);
     r->pass_soon = false;

@@ -18,8 +18,8 @@ struct job_attempt;
 
 /* The functions that run jobs. `arg` is the one in job_runner_options. */
 struct job_executor {
-    /* Returns the handler for a queue, or NULL if its jobs must wait. The runner uses it only
-     * before it returns to the event loop. */
+    /* Returns the handler for a queue, or NULL if the queue's jobs must wait. The runner does not
+     * keep the handler beyond the current event loop callback. */
     void *(*find)(void *arg, const struct job_queue *q);
     /* Starts a job and returns a handle for `cancel`, or NULL if the job must wait. `job` is valid
      * only during the call. The executor must call job_attempt_finish() later, never from inside
@@ -44,14 +44,18 @@ struct job_outcome {
     uint64_t repeat_ms; /* For JOB_REPEATS, the delay of the job that replaces this one. */
 };
 
-struct job_runner *job_runner_new(const struct job_runner_options *o); /* Aborts without memory. */
+/* Creates a runner. Aborts if memory runs out. */
+struct job_runner *job_runner_new(const struct job_runner_options *o);
 /* Cancels all attempts. Call it while the service still exists. `r` may be NULL. */
 void job_runner_free(struct job_runner *r);
-/* Call these two from service_events.role and service_events.committed. */
+/* Notifies the runner of this node's new Raft role. A leader begins to start due jobs, and any
+ * other node cancels its running jobs. Call it from service_events.role. */
 void job_runner_role(struct job_runner *r, int role);
+/* Makes a leader look for due jobs after a commit. Call it from service_events.committed. */
 void job_runner_committed(struct job_runner *r);
 
-/* Ends an attempt. JOB_INTERRUPTED is not recorded, so the job simply starts again. */
+/* Reports the outcome of an attempt. A JOB_INTERRUPTED outcome is not recorded, so that job simply
+ * starts again. */
 void job_attempt_finish(struct job_attempt *attempt, const struct job_outcome *outcome);
 
 void job_runner_metrics(const struct job_runner *r, struct buf *out); /* Prometheus text format. */

@@ -48,7 +48,8 @@ static void close_copy(struct env_job *job)
     buf_free(&d->words);
 }
 
-/* Frees a dry run whose copy has been closed, so that the node can serve another. */
+/* Frees a dry run after its copy of the state has been closed, so that the node can start another
+ * dry run. */
 static void free_closed(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -60,7 +61,8 @@ static void free_closed(struct env_job *job)
 /* Frees a dry run that has no operation in progress. */
 static void dry_run_free(struct dry_run *d)
 {
-    if (d->s->halting) { /* The event loop may not run another job. */
+    /* The node is stopping and may not run another background job, so free the copy now. */
+    if (d->s->halting) {
         d->job.arg = d;
         close_copy(&d->job);
         free_closed(&d->job);
@@ -145,7 +147,8 @@ static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
     struct env *env = d->s->env;
-    int rc = d->await->task == NULL /* The cluster may already be closed. */
+    /* The task was killed, and the cluster may already be closed. */
+    int rc = d->await->task == NULL
                  ? ERR_CANCELED
                  : cluster_replay_copy(d->s->cluster, &d->from, &d->at, SLICE_BYTES, &d->entries);
     if (rc == ERR_NOTFOUND && d->attempts < ATTEMPTS_MAX) {
@@ -258,7 +261,8 @@ int dry_run_call(lua_State *L)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
     }
-    /* The job gets its own arguments, because the script may be killed while it runs. */
+    /* The background job gets a copy of the arguments, because the script may be killed while the
+     * job runs. */
     buf_clear(&d->words);
     for (int i = 0; i < argc; i++) {
         size_t len;

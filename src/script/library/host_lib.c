@@ -105,7 +105,7 @@ static int call_done(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, retry_call);
     }
     bool raw = a->raw, failed = a->code != 0;
-    /* This leaves the JSON text below the decoded value. */
+    /* await_json() leaves the JSON text on the stack below the decoded value. */
     int values = await_json(L, await_end(L), "null");
     return raw && !failed ? 2 : values;
 }
@@ -136,9 +136,9 @@ static int add_request_id(struct task *t, struct await *a, int n)
     return n + 2;
 }
 
-/* Returns a pointer to the newest log index that the task's caller has seen, which lets it read its
- * own writes. The index belongs to the console session, to the client of a node command, or
- * otherwise to the task itself. */
+/* Returns a pointer to the newest log index that the task's caller has seen. Requests carry this
+ * index so that the caller reads its own writes. The index belongs to the console session, to the
+ * client of a node command, or otherwise to the task itself. */
 static uint64_t *session_index_of(struct task *t)
 {
     if (t->session != NULL) {
@@ -147,8 +147,8 @@ static uint64_t *session_index_of(struct task *t)
     return t->node_request != NULL ? t->node_request->seen_index : &t->seen_index;
 }
 
-/* Runs the command whose name and arguments are on the stack, suspending the task until it
- * responds. `raw` also returns the JSON text. */
+/* Runs the command whose name and arguments are on the stack, and suspends the task until the
+ * response arrives. If `raw` is true, Lua gets the JSON text as well as the decoded value. */
 static int call_command(lua_State *L, bool raw)
 {
     struct task *t = task_current(L);

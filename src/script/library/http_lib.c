@@ -51,7 +51,8 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     }
     lua_pushinteger(L, http_status);
     struct span head = reader_bytes(&r);
-    lua_pushlstring(L, head.data, head.len); /* may raise, so the task still owns `a` */
+    /* This may raise an error, so the task must still own `a` here. */
+    lua_pushlstring(L, head.data, head.len);
     secret_redact(L); /* Some servers repeat a rejected key in their response. */
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));
     secret_redact(L);
@@ -70,7 +71,8 @@ static size_t calls_in_progress(const struct vm *vm)
     return count;
 }
 
-/* Starts a request. Each plugin has its own limit, so a slow host delays only that plugin. */
+/* Starts an HTTP request. Each plugin has its own limit on concurrent requests, so a slow host
+ * delays only that plugin. */
 static int start_call(const struct vm *vm, struct http_call *call, struct await *a)
 {
     const struct outgoing_sink *sink = &vm->scripts->outgoing;

@@ -13,7 +13,8 @@ int script_push_host(lua_State *L);
 int script_push_node(lua_State *L);
 /* [-0, +1] Pushes a command's definition as a table. */
 void script_push_definition(lua_State *L, const struct command_def *def);
-/* [-0, +0] These two add functions to the `node` table on top of the stack. */
+/* [-0, +0] script_add_node_member() and log_open_lib() add functions to the `node` table on top of
+ * the stack. */
 void script_add_node_member(lua_State *L); /* node_member.c */
 void log_open_lib(lua_State *L);           /* log_view.c: `entry` and `log_range` */
 

@@ -145,8 +145,8 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
     set_effects(L, tx->effects);
 }
 
-/* Adds a log entry's time and transactions to the table on top of the stack, or "unreadable" if it
- * cannot be decoded. */
+/* Adds a log entry's time and transactions to the table on top of the stack. If the entry cannot be
+ * decoded, sets the field "unreadable" to the error message instead. */
 static void set_transactions(lua_State *L, struct span data)
 {
     struct reader r;

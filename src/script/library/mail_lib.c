@@ -68,7 +68,8 @@ int host_mail(lua_State *L)
     return a->code != 0 ? await_error(L, a) : await_yield(L, a, mail_done);
 }
 
-/* Implements host.mail_sender(), which returns the profile's mail.from, or nil without a relay. */
+/* Implements host.mail_sender(), which returns the profile's mail.from, or nil if no mail relay is
+ * configured. */
 int host_mail_sender(lua_State *L)
 {
     lua_pushstring(L, script_vm(L)->scripts->mail.sender);

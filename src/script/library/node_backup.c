@@ -8,8 +8,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Creates the state in which the current task waits for a result. Raises an error if memory runs
- * out. */
+/* Creates a struct await, which the current task uses to wait for a result. Raises an error if
+ * memory runs out. */
 static struct await *new_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));

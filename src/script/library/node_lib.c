@@ -224,7 +224,7 @@ static int node_kill(lua_State *L)
 
 /* ---- Asynchronous cluster operations --------------------------------------------- */
 
-/* Resumes the waiting task with the status of a cluster operation. */
+/* Resumes the waiting task with the status of a cluster operation that has finished. */
 static void on_cluster(void *arg, int status)
 {
     struct await *a = arg;
@@ -239,8 +239,8 @@ static int cluster_done(lua_State *L, int status, lua_KContext context)
     return await_true(L, await_end(L));
 }
 
-/* Creates the state in which the current task waits for a cluster operation. Raises an error if
- * memory runs out. */
+/* Creates a struct await, which the current task uses to wait for a cluster operation. Raises an
+ * error if memory runs out. */
 static struct await *cluster_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));
@@ -250,8 +250,8 @@ static struct await *cluster_await(lua_State *L)
     return a;
 }
 
-/* Implements node.transfer(address): transfers leadership. With "", the most up-to-date node is
- * chosen. */
+/* Implements node.transfer(address): transfers leadership to that node. If the address is empty,
+ * the most up-to-date node is chosen. */
 static int node_transfer(lua_State *L)
 {
     struct cluster *c = script_cluster(L);

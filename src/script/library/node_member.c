@@ -1,5 +1,5 @@
-/* The membership functions of the `node` table: changing the members, and listing the vitals that
- * each member has reported. */
+/* The membership functions of the `node` table. They change the members, and list the vitals (the
+ * health report) that each member has sent. */
 #include <string.h>
 
 #include "sandbox/lua_json.h"
@@ -51,8 +51,9 @@ static int node_change(lua_State *L)
     return 1;
 }
 
-/* Sets a field to text that a peer packed into at most POLICY_PLACE_WORDS 64-bit words. The text
- * ends at the first byte that is not printable. */
+/* Sets the field `key` of the table on top of the stack to a text that a peer has packed into
+ * `count` 64-bit words, at most POLICY_PLACE_WORDS. The text ends at the first byte that is a space
+ * or is not printable. */
 static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
     char text[POLICY_PLACE_WORDS * 8 + 1] = "";

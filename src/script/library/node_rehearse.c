@@ -21,9 +21,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-#define PROBE_EVERY_MS                                                                             \
-    20 /* Each probe costs the leader a round of messages, so keep them rare.                      \
-        */
+/* Each probe costs the leader a round of messages, so keep them rare. */
+#define PROBE_EVERY_MS  20
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
 /* Bytes copied per millisecond; copying into fresh memory is slow. */
@@ -112,8 +111,8 @@ static void put_samples(struct buf *b, const char *name, struct samples *s)
     buf_put_u8(b, '}');
 }
 
-/* Writes the task's result: the rehearsal's report, with the elapsed time and the node's latency
- * before and during it. */
+/* Writes the task's result: the rehearsal's report, the elapsed time, and the node's latency before
+ * and during the rehearsal. */
 static void put_result(struct run *r)
 {
     struct buf *out = &r->await->json;
@@ -133,7 +132,8 @@ static void put_result(struct run *r)
 }
 
 /* Passes the rehearsal's result to the waiting task and frees the rehearsal. If a latency probe is
- * in flight, this is postponed until it returns. No other callback may be pending. */
+ * in flight, both steps are postponed until the probe has its response. No other callback may be
+ * pending. */
 static void finish_run(struct run *r)
 {
     r->ended = true;
@@ -180,8 +180,8 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
-/* Sends the next request that measures the node's latency, or ends the initial measurement when its
- * time is up. */
+/* Sends the next probe, which is a read request that measures the node's latency. When the period
+ * for measuring the baseline latency has ended, moves on to the replay instead. */
 static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
@@ -354,7 +354,8 @@ static char *copy_string(lua_State *L, int index)
     return text != NULL ? mem_strndup(text, len) : NULL;
 }
 
-/* Copies the roles of user number `i` from the table on top of the stack, which is at index 3. */
+/* Copies the `roles` list from a user's table into r->users[i]. That table must be at stack index
+ * 3, which is the top. */
 static void read_roles(lua_State *L, struct run *r, size_t i)
 {
     size_t n = 0;

@@ -9,7 +9,8 @@
 #define READER_TYPE "usher.script.snapshot_reader"
 #define SLICE_BYTES (64 * 1024)
 
-/* Creates the state in which the current task waits. Raises an error if memory runs out. */
+/* Creates a struct await, which the current task uses to wait for a result. Raises an error if
+ * memory runs out. */
 static struct await *new_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));
@@ -19,9 +20,9 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Continues a task after it has waited. Returns the received bytes and a number, or nil, message,
- * code and hint. The task keeps its `await` until the Lua string exists, so that an error cannot
- * leak it. */
+/* Continuation that returns the received bytes and the integer a->number to Lua, or nil, message,
+ * code, hint after an error. The task keeps its `await` until the Lua string exists, so that a Lua
+ * error cannot leak the await. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -40,8 +41,9 @@ static int return_bytes(lua_State *L, int status, lua_KContext context)
     return 2;
 }
 
-/* Implements replay.window(index). It returns `start`, the index of the snapshot from which the
- * entries after `index` are replayed, `commit`, and the venue's time zone as `zone`. */
+/* Implements replay.window(index), which returns a table with three fields. `start` is the index of
+ * the snapshot from which the entries after `index` are replayed, `commit` is the commit index, and
+ * `zone` is the venue's time zone. */
 static int replay_window(lua_State *L)
 {
     const struct policy *rules = script_vm(L)->scripts->rules;
@@ -128,8 +130,9 @@ static int close_reader(lua_State *L)
     return 0;
 }
 
-/* Implements replay.snapshot(index), for an index that replay.window() has just returned. Each call
- * of the result returns the next part of the snapshot, "" at its end, or the error. */
+/* Implements replay.snapshot(index), which returns a callable reader for a snapshot. `index` must
+ * be the `start` that replay.window() has just returned. Each call of the reader returns the next
+ * part of the snapshot, "" at the end, or an error. */
 static int replay_snapshot(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "__call", read_part },

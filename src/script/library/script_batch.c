@@ -3,7 +3,8 @@
 #include "script/library/client_script.h"
 #include "script/tasks/task.h"
 
-/* One allocation, which the await owns as its `argv`. The arguments follow the requests. */
+/* A batch of requests in one allocation, with the arguments stored after `requests`. The await's
+ * `argv` points to this allocation, so await_free() frees it. */
 struct script_batch {
     struct await *await;
     size_t count, open;
@@ -98,7 +99,8 @@ int batch_send(lua_State *L)
     a->cancel = cancel_batch;
     buf_put_u8(&a->json, '[');
     struct span *argv = (void *)(b->requests + count);
-    for (size_t i = 0; i < count; i++) { /* The strings stay on the stack until all responses. */
+    /* The argument strings stay alive on the Lua stack until all responses have arrived. */
+    for (size_t i = 0; i < count; i++) {
         lua_rawgeti(L, 1, (lua_Integer)i + 1);
         b->requests[i] = (struct request){ .argv = argv,
                                            .argc = lua_rawlen(L, -1),

@@ -24,7 +24,8 @@
 
 /* The shortest time between two restarts of a plugin that keeps running out of memory. */
 #define RESTART_PAUSE_MS 2000
-/* Loading cannot be interrupted. The policy VM has already loaded the same file in less time. */
+/* Limits the CPU time for loading a plugin, because loading does not yield to the event loop. The
+ * policy VM has already loaded the same file within a shorter time. */
 #define LOAD_CPU_MS_MAX  1000
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
@@ -48,7 +49,7 @@ static uint64_t integer_field(lua_State *L, const char *key)
     return value;
 }
 
-/* [-0, +0] Copies the CompiledRoute on top of the stack. MAY_RAISE */
+/* [-0, +0] Fills `route` from the CompiledRoute table on top of the stack. MAY_RAISE */
 static void read_route(lua_State *L, const char *plugin, struct plugin_route *route)
 {
     route->timeout_ms = integer_field(L, "timeout_ms");
@@ -115,7 +116,8 @@ static int redact_text(lua_State *L)
     return 1;
 }
 
-/* Implements native.set_global(name, value), for a global that built-in modules need. */
+/* Implements native.set_global(name, value), which defines a global that the built-in modules
+ * need. */
 static int set_global(lua_State *L)
 {
     lua_settop(L, 2);
@@ -158,7 +160,8 @@ static void push_native(lua_State *L, const struct vm *vm)
     lua_setfield(L, -2, "secrets");
 }
 
-/* Creates the coroutine that loads the plugin whose record is l->text. Runs in protected mode. */
+/* Creates the coroutine that loads a plugin. Argument 1 points to a struct script_load whose `text`
+ * is the plugin's JSON record from the store. Runs in protected mode. */
 static int begin_load(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
@@ -175,8 +178,8 @@ static int begin_load(lua_State *L)
     return 0;
 }
 
-/* Sets the URLs that the plugin may request. Unlike a script, it may not request the URLs of
- * webhooks. Returns false if memory runs out. */
+/* Sets the URLs that the plugin may request. Unlike a node script, a plugin may not request the
+ * URLs of webhooks. Returns false if memory runs out. */
 static bool set_outgoing(struct vm *vm)
 {
     const struct config *profile = vm->scripts->plugins->profile;
@@ -191,7 +194,7 @@ static bool set_outgoing(struct vm *vm)
 }
 
 /* Initializes a new VM's plugin state and the user plugin:NAME, and runs the plugin's plugin.lua in
- * it. `record` is the plugin's JSON record from the store. */
+ * that VM. `record` is the plugin's JSON record from the store. */
 static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
 {
     static const char *const roles[] = { PLUGIN_ROLE, NULL };
@@ -336,7 +339,8 @@ static void synchronize(void *arg)
 
 void scripts_update_plugins(struct scripts *s)
 {
-    /* A leader may see a change that is not committed yet. The next commit then checks again. */
+    /* On a leader, the store may contain a plugin change that has not committed yet. In that case
+     * the check is repeated after the next commit. */
     if (s->cluster != NULL &&
         plugins_generation(cluster_store(s->cluster)) != s->plugins->generation) {
         s->env->ops->timer_start(s->plugins->sync, 0);

@@ -1,5 +1,6 @@
-/* Runs the script half of the enabled plugins: their routes, jobs, timers and node commands. Each
- * plugin has its own VM, and lua/node/plugin_host.lua builds its environment. */
+/* Runs the parts of the enabled plugins that execute as scripts: their routes, jobs, timers and
+ * node commands. Each plugin has its own VM, and lua/node/plugin_host.lua builds its
+ * environment. */
 #ifndef USHER_SCRIPT_PLUGIN_HOST_H
 #define USHER_SCRIPT_PLUGIN_HOST_H
 
@@ -24,14 +25,17 @@ struct plugin_instance {
     struct vm *vm;
     struct policy_user user;
     char user_name[ID_BYTES_MAX];
-    const char **outgoing;    /* The URLs in the profile's `outgoing`, NULL-terminated. */
-    int match, serve, output; /* Registry references to what a route call needs. */
+    const char **outgoing; /* The URLs in the profile's `outgoing`, NULL-terminated. */
+    /* Registry references to the Lua functions that match and serve a request, and to the table of
+     * output functions. */
+    int match, serve, output;
     struct plugin_route *routes;
     size_t routes_count;
     struct route_call *calls; /* The calls whose task is running. */
     size_t calls_count;
     uint64_t seen_index; /* Lets a request read the writes of earlier ones (see request.h). */
-    char missing_secrets[ERROR_HINT_BYTES]; /* Their names, separated by commas, or "". */
+    /* The comma-separated names of secrets that the profile lacks, or "". */
+    char missing_secrets[ERROR_HINT_BYTES];
     bool stopped; /* The plugin was disabled or removed, so none of its code may run. */
 };
 
@@ -48,14 +52,14 @@ struct plugin_slot {
 
 struct plugin_host {
     struct plugin_slot *slots;
-    uint64_t generation; /* The generation of the store that `slots` reflect. */
+    uint64_t generation; /* The value of plugins_generation() when `slots` was last updated. */
     struct env_timer *sync;
     const struct config *profile; /* May be NULL. */
 };
 
 /* ---- plugin_host.c --------------------------------------------------------------------------- */
 
-/* Returns NULL if memory runs out. */
+/* Creates the plugin host, without loading any plugin. Returns NULL if memory runs out. */
 struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile);
 void plugin_host_free(struct scripts *s);
 void plugin_instance_free(struct plugin_instance *p);

@@ -107,7 +107,7 @@ int node_plugin_problems(lua_State *L)
 
 /* ---- Metrics --------------------------------------------------------------------------------- */
 
-/* Names and paths contain no character that a label would have to escape. */
+/* Plugin names and route paths contain no character that needs escaping in a Prometheus label. */
 
 /* Appends Prometheus samples for each plugin route: its total time if `seconds` is true, and
  * otherwise its request counts. */

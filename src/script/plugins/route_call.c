@@ -20,7 +20,7 @@ struct route_call {
     const struct route_output *output;
     void *arg;
     uint64_t started_ns, deadline_ms;
-    int status;    /* The status of the response, or 0 before it. */
+    int status;    /* The HTTP status of the response, or 0 until the route responds. */
     bool released; /* The server has called route_call_release(). */
     bool streams, timed_out;
 };
@@ -44,11 +44,13 @@ static void free_if_unused(struct route_call *c)
 
 struct route_query {
     struct span method, path;
-    lua_Integer position; /* The route's position from 1, or 0 if none matches. */
+    /* The route's one-based position in the plugin's list, or 0 if no route matches. */
+    lua_Integer position;
     char *allow;
 };
 
-/* Calls the plugin instance's `match`, which is built-in code. Runs in protected mode. */
+/* Finds the route for a request's method and path by calling the plugin instance's `match`, which
+ * is built-in code. Runs in protected mode. */
 static int match_protected(lua_State *L)
 {
     struct route_query *q = lua_touserdata(L, 1);
@@ -129,7 +131,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* A complete response may still be unreleased, because it is queued behind an earlier one. */
+    /* The server may not have released a call whose response is complete, because that response can
+     * be queued behind an earlier one. */
     bool open = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
     if (open && status == 0) {
@@ -137,7 +140,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     } else if (open) {
         c->output->fail(c->arg, failure);
     }
-    c->task = NULL; /* Until now, the callbacks above could not free the call. */
+    c->task = NULL; /* Clear this only now, so that the callbacks above cannot free the call. */
     free_if_unused(c);
 }
 
@@ -185,7 +188,9 @@ static struct route_call *current_call(lua_State *L)
     return t->arg;
 }
 
-/* Implements output.respond(status, type, lines, body, cached). */
+/* Implements output.respond(status, type, lines, body, cached), which sends the route's HTTP
+ * response. `lines` holds the headers, and `cached` is true if they include Cache-Control. A nil
+ * body starts a stream. Returns to Lua whether a stream is now open. */
 static int output_respond(lua_State *L)
 {
     struct route_call *c = current_call(L);
@@ -212,8 +217,8 @@ static void extend_deadline(struct route_call *c)
     c->deadline_ms = env_of(c)->ops->mono_ms(env_of(c)) + c->route->timeout_ms;
 }
 
-/* Implements output.write(text). A stream may last indefinitely, so each part renews its timeout
- * and its budget. */
+/* Implements output.write(text), which sends a part of a streamed response. A stream may last
+ * indefinitely, so each write resets the route's timeout and instruction budget. */
 static int output_write(lua_State *L)
 {
     struct route_call *c = current_call(L);
@@ -237,6 +242,8 @@ static int output_write(lua_State *L)
     return lua_yield(L, 0);
 }
 
+/* Resumes a streaming route that was paused because its client was slow, and restarts the route's
+ * timeout. */
 void route_call_resume(struct route_call *c)
 {
     if (c->task != NULL && c->task->paused) {

@@ -16,13 +16,13 @@
 #include "base/mem.h"
 #include "store/ledger/ledger.h"
 
-#define BLOCK_ENTRIES  8192u
-/* With more rows than this, a block's totals would cost much memory and save little time. */
-#define BLOCK_ROWS_MAX (BLOCK_ENTRIES / 4)
-#define ENTRIES_PER_CHECK                                                                          \
-    32 /* How many entries are read between two checks of the slice's end.                         \
-        */
-#define MINUTE_MS 60000
+#define BLOCK_ENTRIES     8192u
+/* A block with more rows than this keeps no totals, because they would cost much memory and save
+ * little time. */
+#define BLOCK_ROWS_MAX    (BLOCK_ENTRIES / 4)
+/* How many entries are read between two checks of whether the time slice is over. */
+#define ENTRIES_PER_CHECK 32
+#define MINUTE_MS         60000
 
 struct block_summary {
     uint64_t earliest_ms, latest_ms;
@@ -309,9 +309,10 @@ void report_close(struct report_run *run)
     row_table_close(&run->productions);
 }
 
-/* Returns the length of the ID of the event's production, or 0 if it has none. A date's ID is its
- * production's ID, a hyphen and a number. lua/engine/productions.lua writes the keys. A date that
- * was removed has no key, and counts for its production as long as that exists. */
+/* Returns the length of the production ID at the start of an event ID, or 0 if the event belongs to
+ * no production. The ID of an event in a production is the production's ID, a hyphen and a number.
+ * lua/engine/productions.lua writes the store keys that record this membership. A removed event has
+ * no such key, so it is attributed to the production as long as the production exists. */
 static size_t production_id_length(const struct store *s, struct span event)
 {
     size_t digits = event.len;
@@ -355,7 +356,10 @@ struct interval_target {
     uint32_t interval;
 };
 
-/* Adds a row to one interval of a report, unless the report's filters exclude it. */
+/* Adds the sums of `row` to the matching group in one time interval of a report. `arg` is the
+ * struct interval_target. A sales report skips rows of payments and refunds, and a payments report
+ * skips all other rows. Rows that fail a filter in run->only are skipped too. Fields that the
+ * report does not group by are cleared in `row`. */
 static int add_to_report(void *arg, struct report_row *row, struct error *e)
 {
     const struct interval_target *target = arg;
@@ -395,7 +399,8 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
 }
 
 /* Adds up to ENTRIES_PER_CHECK ledger entries of the current block to the report. `block` is the
- * block's summary, used to skip entries outside the period, or NULL. */
+ * block's summary, or NULL if there is none. With a summary, entries outside the period are skipped
+ * without being decoded. */
 static int report_entries(struct report_run *run, const struct store *s,
                           const struct block_summary *block, struct error *e)
 {

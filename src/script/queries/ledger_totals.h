@@ -18,7 +18,8 @@ enum report_field {
     REPORT_EVENT,
     REPORT_CATEGORY,
     REPORT_TYPE,
-    REPORT_PRODUCTION, /* The ledger does not store it. A report derives it from the event. */
+    /* The ledger does not store the production. A report derives it from the event. */
+    REPORT_PRODUCTION,
     REPORT_FIELDS
 };
 
@@ -26,7 +27,7 @@ enum report_field {
 enum report_sum {
     SUM_PAYMENTS, /* The number of payments. */
     SUM_RECEIVED,
-    SUM_REFUNDED, /* Refunds that were made. Those that are only owed do not count. */
+    SUM_REFUNDED, /* The amount refunded. Refunds that are still owed do not count. */
     SUM_TICKETS,  /* The number of tickets. */
     SUM_TICKET_PRICES,
     SUM_CHARGES, /* Fees, taxes, discounts and adjustments. They have no category or type. */
@@ -51,7 +52,8 @@ struct row_table {
 void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out);
 void row_table_close(struct row_table *t);
 
-/* Zero it before first use, and free its memory with ledger_summaries_close(). */
+/* The precomputed summaries of the ledger's blocks. Zero the struct before first use, and free its
+ * memory with ledger_summaries_close(). */
 struct ledger_summaries {
     struct block_summary **blocks;
     uint32_t blocks_count; /* The last block may be incomplete. */
@@ -59,7 +61,8 @@ struct ledger_summaries {
     uint32_t committed;    /* At least this many entries are committed. */
 };
 void ledger_summaries_close(struct ledger_summaries *all);
-/* Summarizes new entries. Returns true if it should be called again soon. */
+/* Adds new ledger entries to the summaries for one time slice. Returns true if more work may be
+ * left, so that the caller should call again soon. */
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
                              struct work_slice slice);
 
@@ -73,17 +76,21 @@ struct report_run {
      * bounds[i + 1]. */
     const uint64_t *bounds;
     uint32_t bounds_count;
-    bool sales; /* Sums up tickets and charges instead of payments and refunds. */
+    /* If true, the report adds up tickets and charges instead of payments and refunds. */
+    bool sales;
     bool group_by[REPORT_FIELDS];
-    struct span only[REPORT_FIELDS]; /* The value that a field must have, unless `data` is NULL. */
-    uint32_t entries;                /* The report covers this many entries, all committed. */
+    /* Filters: the value that each field must have. A span whose `data` is NULL accepts any
+     * value. */
+    struct span only[REPORT_FIELDS];
+    uint32_t entries; /* The report covers this many entries, all committed. */
 
     uint32_t entries_read;
     struct row_table result;
     /* One row for each event that was seen, which caches the length of its production's ID. */
     struct row_table productions;
 };
-void report_close(struct report_run *run); /* It may be called more than once. */
+/* Frees a report's memory. It may be called more than once. */
+void report_close(struct report_run *run);
 /* Continues a report, and sets *done when run->result is complete. Returns 0, ERR_NOMEM, or
  * ERR_LIMIT if there are more than REPORT_ROWS_MAX rows or a sum does not fit in 64 bits. */
 int report_continue(const struct ledger_summaries *all, const struct store *s,

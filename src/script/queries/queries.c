@@ -19,7 +19,8 @@
 #define BUSY_SLICE_NS        (200ull * 1000)
 #define BUSY_PAUSE_MS        20
 #define BURST_PAUSE_MS       100
-#define BURST_ENTRIES_PER_MS 5   /* More ledger entries than the busy slices can process. */
+/* Above this rate of new ledger entries, indexing cannot keep up. */
+#define BURST_ENTRIES_PER_MS 5
 #define ROWS_PER_SLICE       500 /* The number of a report's rows that one slice converts to Lua. */
 
 struct queries {
@@ -134,7 +135,8 @@ static int push_failure(lua_State *L, const struct error *e)
     return 3;
 }
 
-/* Pushes zeroed memory that Lua owns, so that `close` runs even if the task is killed. [-0, +1] */
+/* Pushes a zeroed userdata of `bytes` bytes and returns its memory. `close` becomes its __gc
+ * metamethod, so the cleanup runs even if the task is killed. [-0, +1] */
 static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 {
     void *memory = lua_newuserdatauv(L, bytes, 0);
@@ -148,8 +150,9 @@ static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 
 /* ---- node.search ---- */
 
-/* Pushes the IDs of the matching orders that still exist, and whether there are more results. The
- * search collects one extra hit to detect that. */
+/* Pushes a list of the IDs of the matching orders that still exist, and a boolean that is true if
+ * there are more results. The search collects one hit beyond the limit to find out whether there
+ * are more. */
 static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
 {
     bool more = run->hits_count == run->limit;
@@ -221,7 +224,8 @@ int node_search(lua_State *L)
 
 /* ---- node.totals ---- */
 
-/* The Lua stack of node.totals. The options keep the strings of the filters alive. */
+/* The stack positions that node.totals uses. The options table stays on the stack to keep the
+ * filter strings alive. */
 enum { AT_OPTIONS = 1, AT_BOUNDS, AT_RUN, AT_ROWS };
 
 static const char *const field_names[REPORT_FIELDS] = { "currency", "user", "method",    "event",
@@ -246,7 +250,8 @@ static void push_report_row(lua_State *L, const struct report_row *row)
     }
 }
 
-/* Converts one slice of a finished report's rows, of which `converted` are already in the list. */
+/* Appends up to ROWS_PER_SLICE rows of a finished report to the Lua result list, and yields if rows
+ * remain. `converted` is the number of rows that are already in the list. */
 static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
 {
     (void)status;

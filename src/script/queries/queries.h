@@ -7,7 +7,8 @@
 
 struct queries *queries_new(struct scripts *s); /* Returns NULL if memory runs out. */
 void queries_free(struct queries *q);           /* `q` may be NULL. */
-/* Starts to bring the derived data up to date. Call it a few times per second. */
+/* Starts updating the search index and the ledger's summaries, unless an update is in progress.
+ * Call it a few times per second. */
 void queries_tick(struct queries *q);
 
 /* The functions below yield between slices of work. On failure they return nil, message, code.

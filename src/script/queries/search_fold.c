@@ -26,7 +26,8 @@ static uint32_t punycode_digit(char c)
     return lower >= 'a' && lower <= 'z' ? (uint32_t)(lower - 'a') : BASE;
 }
 
-/* Returns the bias for the next number, after `delta` has produced character number `count`. */
+/* Returns the Punycode bias for decoding the next delta (RFC 3492, section 6.1). `count` is the
+ * number of code points decoded so far, and `first` is true for the first delta. */
 static uint64_t adapt_bias(uint64_t delta, size_t count, bool first)
 {
     uint64_t bias = 0;
@@ -189,7 +190,8 @@ static void put_code_point(struct word_writer *w, int32_t c)
     /* The longest decomposition in Unicode has 18 code points. */
     utf8proc_int32_t parts[32] = { c };
     const utf8proc_ssize_t capacity = sizeof parts / sizeof parts[0];
-    /* An acute accent that stands for an apostrophe would decompose into a space. */
+    /* Do not decompose an acute accent that is used as an apostrophe, because it would become a
+     * space. */
     utf8proc_ssize_t count =
         ascii_spelling(c) != NULL ? 1 : utf8proc_decompose_char(c, parts, capacity, options, NULL);
     for (utf8proc_ssize_t i = 0; i < count && count <= capacity; i++) {

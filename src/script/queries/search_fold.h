@@ -9,9 +9,10 @@
  * domain names are decoded first, and invalid UTF-8 is skipped. */
 void search_fold(struct span text, struct buf *out);
 
-/* Copies `text` to `out`, which must have text.len bytes, and returns the length of the copy. Every
- * kind of space and dash becomes the ASCII one, and invisible formatting characters are removed.
- * Text that was copied from an email or an address book often has those. */
+/* Copies `text` to `out`, which must have text.len bytes, and returns the length of the copy.
+ * Unicode spaces and dashes become ASCII spaces and hyphens, and invisible formatting characters
+ * are removed. Text that was copied from an email or an address book often contains such
+ * characters. */
 size_t search_plain_separators(struct span text, char *out);
 
 /* Appends the digits of a phone number. It leaves out the trunk prefix in "+44 (0)20". */

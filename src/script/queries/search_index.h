@@ -16,7 +16,8 @@
 
 #define SEARCH_RESULTS_MAX 1000
 
-/* Zero it before first use, and free its memory with search_index_close(). */
+/* A node's search index. Zero the struct before first use, and free its memory with
+ * search_index_close(). */
 struct search_index {
     struct signature_page **pages;
     uint32_t pages_count;

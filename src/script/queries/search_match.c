@@ -154,7 +154,7 @@ static void add_place(struct search_document *d, const struct store *s, const st
     if (ev == NULL) {
         return;
     }
-    /* An ended order may refer to a place that the event's current chart does not have. */
+    /* An ended order may refer to a seat or standing area that the event's current chart lacks. */
     if ((p->number & PLACE_AREA) != 0 && number < chart_areas(ev->chart)) {
         add_seat(d, chart_area(ev->chart, number).name);
     } else if ((p->number & PLACE_AREA) == 0 && number < chart_seats(ev->chart)) {
@@ -165,8 +165,8 @@ static void add_place(struct search_document *d, const struct store *s, const st
     }
 }
 
-/* Adds the labels of an order's seats at removed events to its searchable text. The order keeps
- * those labels because the events no longer exist. */
+/* Adds the labels of an order's seats at removed events to the order's searchable text. The order
+ * stores those labels itself, because they can no longer be looked up in the events. */
 static void add_removed_places(struct search_document *d, const struct store *s,
                                const struct order *o)
 {

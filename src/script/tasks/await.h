@@ -20,11 +20,13 @@ struct await {
     int code;
     struct error error;
     struct buf json;
-    uint64_t deadline_ms;         /* Monotonic time until which a command is retried. */
-    bool raw;                     /* The caller also wants the response as JSON text. */
-    bool retryable, may_have_run; /* It may be retried; an earlier attempt may have taken effect. */
-    struct error first;           /* The UNKNOWN error of that earlier attempt. */
-    char id[40];                  /* The generated request ID. */
+    uint64_t deadline_ms; /* Monotonic time until which a command is retried. */
+    bool raw;             /* The caller also wants the response as JSON text. */
+    /* `retryable` allows retrying the command. `may_have_run` means that an earlier attempt may
+     * have taken effect. */
+    bool retryable, may_have_run;
+    struct error first; /* The UNKNOWN error of the attempt that may have taken effect. */
+    char id[40];        /* The generated request ID. */
     /* Called when the task is freed, to cancel the operation so that its callback never runs. May
      * be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);

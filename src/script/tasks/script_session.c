@@ -239,7 +239,7 @@ struct build {
     bool script;
     bool incomplete;
     bool syntax_error; /* The statement does not compile. */
-    bool known_name;   /* The line's first word is a Lua variable. */
+    bool known_name;   /* The line's first word is a defined Lua variable. */
 };
 
 /* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
@@ -489,8 +489,8 @@ struct task *scripts_line(struct session *x, struct span line, const struct task
     return scripts_statement(x, line, span_make("", 0), false, on, arg);
 }
 
-/* Returns true if one of the `words` consecutive NUL-terminated arguments at `word` is the option
- * --request. */
+/* Returns true if a command's arguments include the option --request. `word` points to the
+ * arguments, which are consecutive NUL-terminated strings, and `words` is their number. */
 static bool has_request(const char *word, int words)
 {
     for (int i = 0; i < words && strcmp(word, "--") != 0; i++, word += strlen(word) + 1) {

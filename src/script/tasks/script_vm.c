@@ -208,6 +208,7 @@ struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct
     return vm;
 }
 
+/* Marks a VM to be closed once no task or HTTP request uses it. */
 void vm_retire(struct vm *vm)
 {
     vm->retired = true;
@@ -215,6 +216,8 @@ void vm_retire(struct vm *vm)
     schedule_tasks(vm->scripts);
 }
 
+/* Closes the VMs that vm_retire() has marked and that are no longer in use. If `all` is true, it
+ * closes every VM. */
 void vm_sweep(struct scripts *s, bool all)
 {
     s->sweep = false;

@@ -31,16 +31,17 @@ struct vm {
     char last_error[ERROR_MESSAGE_BYTES];
     /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
     struct buf scratch;
-    /* The user of its handlers. A plugin's tasks always run as this user, plugin:NAME. */
+    /* The user that the VM's handlers run as. All tasks of a plugin run as this user,
+     * plugin:NAME. */
     const struct policy_user *user;
 
     /* The remaining members are zero unless the kind is VM_PLUGIN. `name` is the plugin's name. */
     struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
     const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
     const char *const *outgoing;         /* The URLs that it may request, NULL-terminated. */
-    size_t pins; /* Requests that keep the VM open, although they may have no task. */
-    /* The plugin's CPU debt: the monotonic time at which its allowance will have covered its
-     * use. */
+    size_t pins; /* The number of HTTP requests that keep the VM open, even if they have no task. */
+    /* Limits the plugin's CPU use: the monotonic time by which the plugin's share of CPU time will
+     * have paid for the time that it has used. */
     uint64_t cpu_paid_ns;
     bool exhausted; /* A task has reached the memory limit. */
 };

@@ -69,6 +69,8 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
     return t;
 }
 
+/* Frees a task without calling done(), and cancels the operation that the task is waiting for. The
+ * task must not be running. */
 void task_drop(struct task *t)
 {
     struct vm *vm = t->vm;
@@ -153,7 +155,7 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     if (t->node_request != NULL) {
         struct span json = span_make("", 0);
         struct error own;
-        if (status != 0 && e == NULL) { /* exit(n) provides a status but no error. */
+        if (status != 0 && e == NULL) { /* exit(n) provides a status but no error, so create one. */
             (void)error_set(&own, ERR_BADARG, "the command ended with exit(%d)", status);
             e = &own;
         }
@@ -329,6 +331,8 @@ static void finish_raised(struct task *t)
     lua_pop(L, 1);
 }
 
+/* Makes a task that could not be set up end with `status` and the error `e` on the scheduler's next
+ * pass. */
 void task_fail(struct task *t, int status, const struct error *e)
 {
     t->failed_early = true;
@@ -337,6 +341,8 @@ void task_fail(struct task *t, int status, const struct error *e)
     make_ready(t);
 }
 
+/* Marks a task as killed. The scheduler ends the task on its next pass and reports ERR_CANCELED
+ * with the message `why`. A task that is waiting is put into the run queue for that purpose. */
 void task_kill(struct task *t, const char *why)
 {
     (void)snprintf(t->kill_reason, sizeof t->kill_reason, "%s", why);
@@ -380,7 +386,8 @@ static void finish_slice(struct task *t, int rc, int results)
 /* The sandbox measures CPU time only in slices of some length, so shorter ones are estimated. */
 #define SLICE_OVERHEAD_NS 5000
 #define INSTRUCTION_NS    2
-/* This much of a task's first slice is free, because any request costs the node about as much. */
+/* This much CPU time of a task's first slice is not charged to its plugin, because any request
+ * costs the node about as much. */
 #define FREE_START_NS     50000
 
 /* Charges the CPU time of the task's latest time slice to its plugin's CPU allowance. */
@@ -405,7 +412,7 @@ static void charge_slice(const struct task *t)
 
 /* Returns whether the task must wait because its plugin has used up its CPU allowance. A task that
  * has not run yet gets twice the allowance, so that a plugin's short requests do not wait behind
- * its long computations. */
+ * the same plugin's long computations. */
 static bool must_wait(const struct task *t)
 {
     const struct vm *vm = t->vm;
@@ -477,6 +484,8 @@ static void run_slice(struct task *t)
     finish_slice(t, rc, results);
 }
 
+/* Runs the task's first time slice immediately. The task is queued instead if another task is
+ * running or its plugin has used up its CPU allowance. */
 void task_start_now(struct task *t)
 {
     if (t->vm->scripts->running != NULL || must_wait(t)) {
@@ -515,12 +524,15 @@ static uint64_t node_activity(const struct scripts *s)
 
 static void start_turn_now(void *arg) { schedule_tasks(arg); }
 
-/* Schedules the next turn of the run queue, which must not be empty. */
+/* Schedules the next pass over the run queue, which must not be empty. The pass normally follows
+ * after 1 ms. If the node is idle and a client's task is first in the queue, it follows in the next
+ * event loop iteration. */
 static void schedule_next_turn(struct scripts *s)
 {
     s->env->ops->timer_start(s->turn, 1);
     if (s->run_queue.first->session != NULL && s->env->ops->mono_ms(s->env) >= s->busy_until_ms) {
-        /* libuv may run a 0 ms timer that a timer callback has started before it polls for I/O. */
+        /* Start the 0 ms timer from a deferred callback. If a timer callback started it, libuv
+         * could run it again without polling for I/O. */
         s->skip_pause.cb = start_turn_now;
         s->skip_pause.arg = s;
         s->env->ops->defer(s->env, &s->skip_pause);
@@ -536,7 +548,8 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* Activity while all tasks were waiting does not count, because it may be their own writes. */
+    /* Detect whether the node is busy with other work. Activity while all tasks were waiting does
+     * not count, because it may come from the tasks' own writes. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
@@ -550,8 +563,8 @@ static void run_ready_tasks(void *arg)
         }
         run_slice(t);
         if (s->env->ops->mono_ns(s->env) > until) {
-            /* The rest wait for the next iteration, so many scripts delay the node no more than a
-             * few. */
+            /* The remaining tasks wait for the next iteration, so that many scripts delay the node
+             * no more than a few do. */
             break;
         }
     }
@@ -571,6 +584,7 @@ struct env_timer *task_scheduler_timer(struct scripts *s)
     return s->env->ops->timer_new(s->env, run_ready_tasks, s);
 }
 
+/* Returns the running task. Raises an error if `L` is not that task's own coroutine. */
 struct task *task_current(lua_State *L)
 {
     struct task *t = script_vm(L)->scripts->running;

@@ -43,14 +43,17 @@ struct task {
     void (*end_feeds)(struct task *t); /* Closes the feeds. Set when the first is opened. */
     struct handler *handler;           /* The hook or timer handler that it runs, or NULL. */
     bool paused, exited, ending, failed_early;
-    bool resumed, throttled; /* It has had a slice; it is in the throttled queue. */
+    /* `resumed` is true once the task has run. `throttled` is true while it is in the throttled
+     * queue. */
+    bool resumed, throttled;
     int exit_status;
     struct error early; /* If `failed_early` is set, the error that kept it from starting. */
     char kill_reason[80];
     const struct task_events *on;
     void *arg;
     struct policy_user user;
-    uint64_t seen_index; /* The session index of a task that has no session (see request.h). */
+    /* The newest log index that a task without a session has seen (see request.h). */
+    uint64_t seen_index;
     struct request *node_request; /* For a node command, the request to respond to. */
     const struct call *node_call;
 };
@@ -73,7 +76,8 @@ struct task *task_current(lua_State *L); /* Returns the task of a running C func
 const char *task_state_name(int state);
 struct env_timer *task_scheduler_timer(struct scripts *s);
 struct env_timer *task_unthrottle_timer(struct scripts *s);
-void tasks_kill_all(struct scripts *s); /* Calls s->halted once all tasks have ended. */
+/* Kills all tasks, and calls s->halted once they have ended. */
+void tasks_kill_all(struct scripts *s);
 /* Starts a task in `vm` that calls the runtime function `name` as `user`, which must stay valid
  * until done(). The arguments are the function at registry reference `fn`, `text`, and the user's
  * context table. Returns NULL if task_new() fails. */
