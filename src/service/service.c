@@ -45,8 +45,9 @@ static void respond_to_client(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_client = { .respond = respond_to_client };
 
-/* Delivers the response to a transaction. If an old leader rejects a retried transaction as
- * unsupported, the previous leader may still have run it, so the client gets UNKNOWN. */
+/* Delivers the response to a transaction. If a leader of an older version rejects a retried
+ * transaction as unsupported, the previous leader may still have run it, so the client gets
+ * UNKNOWN. */
 static void respond_to_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
@@ -82,7 +83,8 @@ static void reject_unqueued(struct service *s, struct request *r)
 }
 
 /* Returns an error if this node can neither queue nor forward a request, because it is outside a
- * cluster or is draining. */
+ * cluster or is draining. `local_read` is true for a read of this node's own state, which does not
+ * need a cluster. */
 static int check_role(struct service *s, bool local_read, struct error *e)
 {
     if (is_outside_cluster(s) && !local_read) {
@@ -188,7 +190,8 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        p->responded = true; /* This prevents evaluation. The request's container frees it. */
+        /* A request that is marked as responded is not evaluated. Its container frees it. */
+        p->responded = true;
         node_command_cancel(p);
     }
 }
@@ -263,8 +266,8 @@ void service_detach(struct service *s)
     recorder_stop(s->recorder);
 }
 
-/* Fails a pending request because the node is stopping. Its outcome is reported as unknown if it
- * may have been logged. */
+/* Fails a pending request because the node is stopping. If the request may already be in the Raft
+ * log, its outcome is reported as unknown. */
 static void fail_at_shutdown(struct pending *p)
 {
     struct error e;
@@ -330,13 +333,13 @@ void service_free(struct service *s)
 
 /* ---- Accessors --------------------------------------------------------------------- */
 
-/* Fills in the callbacks through which scripts submit requests to the service. */
 /* Returns a number that grows with each request and each applied log entry. */
 static uint64_t count_activity(struct service *s)
 {
     return s->counters.requests + store_index(cluster_store(s->cluster));
 }
 
+/* Fills in the callbacks through which scripts submit requests to the service. */
 void service_sink(struct service *s, struct request_sink *out)
 {
     *out = (struct request_sink){ .service = s,

@@ -110,8 +110,8 @@ void service_counters(const struct service *s, struct service_counters *out);
 /* Returns the result of cluster_check_current(), or ERR_NOTREADY if this node is not in a
  * cluster. */
 int service_check_current(struct service *s, struct error *e);
-/* Returns the newest log index in this node's responses to admin commands, such as `key revoke`.
- * A follower relays a response before it has applied that index. */
+/* Returns the newest log index in this node's responses to admin commands, such as `key revoke`. A
+ * follower may not have applied that index yet, because it relays the leader's response first. */
 uint64_t service_admin_index(const struct service *s);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);

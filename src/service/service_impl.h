@@ -48,7 +48,7 @@ struct service {
     uint64_t admin_index;     /* The highest log index in any response to an admin command. */
 
     struct pending_list queue;    /* Requests to evaluate as leader, or to forward to the leader. */
-    struct pending_list reads;    /* Reads to evaluate in the next window. */
+    struct pending_list reads;    /* Reads to evaluate in the next pass of read_window_run(). */
     struct response_groups ready; /* Responses to send in this iteration. */
     uint64_t responding_ns;       /* When sending of the current response group began, or 0. */
     struct service_counters counters;

@@ -86,8 +86,9 @@ static void requeue_group(struct service *s, struct response_group *g)
     }
 }
 
-/* Returns true if a group of requests that wrote nothing may get its responses. Leadership must be
- * confirmed, and the entries that the responses depend on must have committed. */
+/* Returns true if the responses of a GROUP_ROUND group (requests that wrote nothing) may be sent
+ * now. Leadership must be confirmed, and the entries that the responses depend on must have
+ * committed. */
 static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
     const struct response_group *first = s->batches->flight.first;
@@ -118,7 +119,7 @@ static void release_ready_rounds(struct service *s)
 
 /* Handles the result of the leadership check for a group of requests that wrote nothing. If the
  * check failed, the requests are queued again, and evaluation pauses until the next role change or
- * tick. */
+ * service_tick(). */
 static void on_round_confirmed(void *group, int status)
 {
     struct response_group *g = group;
@@ -166,8 +167,8 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
     response_groups_push(&s->ready, refused);
 }
 
-/* Keeps the event loop polling until shortly after the expected commit, if commits are fast enough
- * for that to pay off. */
+/* Keeps the event loop polling instead of sleeping until shortly after `commit_at_ns`, when the
+ * commit is expected. It does nothing if commits are too slow for polling to pay off. */
 static void stay_awake(struct service *s, uint64_t commit_at_ns)
 {
     if (s->batches->commit_ns < QUICK_COMMIT_NS) {
@@ -266,8 +267,8 @@ static bool run_one_batch(struct service *s)
     return true;
 }
 
-/* Moves reads from the front of the queue, where they waited for a leader, to the list of reads.
- * They need no batch. */
+/* Moves the reads at the front of s->queue to s->reads. They were queued only to wait for a leader,
+ * and do not need a batch. */
 static void move_reads(struct service *s)
 {
     while (s->queue.first != NULL && (s->queue.first->is_read || s->queue.first->responded)) {
@@ -281,8 +282,8 @@ static void move_reads(struct service *s)
     }
 }
 
-/* Returns true if the leader should let more requests queue up, because there are few and it has
- * just proposed an entry. */
+/* Returns true if the leader should wait for more requests before it opens the next batch. That is
+ * the case if few requests are queued and the leader has just proposed an entry. */
 static bool should_wait_for_more(const struct service *s)
 {
     const struct batches *all = s->batches;

@@ -155,7 +155,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* Records a rejection that leaves no result in the log, so that policy rehearsals can replay it. */
+/* Records a rejected request that leaves no result in the log, so that policy rehearsals can replay
+ * the request. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
@@ -188,7 +189,8 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         return true;
     }
     struct span id = p->call.request.len > 0 ? p->call.request : p->id;
-    if (p->call.dry_run || p->call.def->read != READ_NONE) { /* A transaction may contain reads. */
+    /* The commands of an EXEC may include reads, which are evaluated in the batch too. */
+    if (p->call.dry_run || p->call.def->read != READ_NONE) {
         /* Dry runs and reads change nothing, so their results are not stored. */
         id = (struct span){ "", 0 };
     }
@@ -219,9 +221,9 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         }
     }
     if (b->response->code == ERR_INTERNAL) {
-        /* This is a bug in the policy and says nothing about the state, so respond without
-         * confirming leadership. Otherwise a failed confirmation would retry the request on the
-         * next leader, and a policy that loops would stall every node in turn. */
+        /* ERR_INTERNAL indicates a bug in the policy and says nothing about the state, so respond
+         * without confirming leadership. Otherwise a failed confirmation would retry the request on
+         * the next leader, and a policy that loops would stall every node in turn. */
         response_group_reject(b->immediate, p, &b->response->error);
         return true;
     }

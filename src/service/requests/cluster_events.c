@@ -40,8 +40,8 @@ static void on_ready(void *arg)
     service_wake(s);
 }
 
-/* Notifies watchers and listeners of a committed entry. `mine` is true if this node proposed it, so
- * that responses are waiting. */
+/* Notifies watchers and listeners of a committed entry. `mine` is true if this node proposed the
+ * entry, in which case the entry's responses are released too. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct service *s = arg;

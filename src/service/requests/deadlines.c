@@ -9,8 +9,8 @@
 #include "service/requests/requests.h"
 #include "service/requests/transaction.h"
 
-/* Fails a request that has timed out. Its outcome is reported as unknown if it may have been
- * logged. */
+/* Fails a request that has timed out. If the request may already be in the Raft log, its outcome is
+ * reported as unknown. */
 static void fail_at_deadline(struct pending *p)
 {
     struct service *s = p->service;
@@ -85,7 +85,7 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
 static void fail_overdue(const struct sweep *w, struct pending *p)
 {
     if (p->responded) {
-        return; /* The callback of another request already responded to it. */
+        return; /* Another request's callback has already caused a response to this request. */
     }
     if (w->now >= p->deadline_ms) {
         fail_at_deadline(p);
@@ -96,9 +96,9 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
     }
 }
 
-/* Sends an error to every overdue request. They are collected first, because a response callback
- * may finish node commands and thereby free their requests. Node commands are never overdue, so the
- * collected requests stay valid. */
+/* Sends an error to every overdue request. The overdue requests are collected first, because a
+ * response callback may finish a node command, which frees that command's request during the loop.
+ * Node commands are never overdue, so the collected requests stay valid. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };

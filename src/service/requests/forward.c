@@ -30,7 +30,9 @@
 #include "base/mem.h"
 #include "service/requests/requests.h"
 
-#define SLOT_BITS 17 /* Gives more slots than QUEUE_REQUESTS_MAX. */
+/* The low bits of a request number that select its table slot. They allow more slots than
+ * QUEUE_REQUESTS_MAX. */
+#define SLOT_BITS 17
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
 
@@ -113,7 +115,8 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 
 /* ---- Sending requests ---------------------------------------------------------- */
 
-/* Encodes an extra role that consists of a marker byte and a text. */
+/* Encodes a guest ID or a staff role as an entry of the user's role list. The entry consists of the
+ * byte `mark`, which tells it apart from ordinary roles, and the NUL-terminated `text`. */
 static void put_marked_role(struct buf *b, char mark, const char *text)
 {
     buf_put_varint(b, strlen(text) + 2);
@@ -121,8 +124,8 @@ static void put_marked_role(struct buf *b, char mark, const char *text)
     buf_put(b, text, strlen(text) + 1);
 }
 
-/* Encodes a user's name, access level and roles. A staff role is sent as an extra role. So is a
- * guest ID, if the cluster's feature level supports it. */
+/* Encodes a user's name, access level and roles. A staff role is sent as an extra entry of the role
+ * list. A guest ID is sent the same way, if the cluster's feature level supports that. */
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
     bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
@@ -169,8 +172,8 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
 }
 
-/* Returns whether the request needs its user's staff role while the leader may be a version that
- * does not know roles. Such a leader would reject it with a misleading message. */
+/* Returns true if the request relies on its user's staff role, but the leader may run a version
+ * without staff roles. Such a leader would reject the request with a misleading message. */
 static bool needs_newer_leader(const struct pending *p)
 {
     return p->user.staff_role != STAFF_UNSET && p->parsed != 0 &&
@@ -207,8 +210,8 @@ void forward_send(struct pending *p)
     put_request(s->forwarding, p);
 }
 
-/* Sends the frame of buffered requests to the leader. If that fails, they are marked to be sent
- * again. */
+/* Sends the frame of buffered requests to the leader. If sending fails, the requests are marked to
+ * be sent again. */
 void forward_flush(struct service *s)
 {
     struct forwarding *f = s->forwarding;
@@ -285,8 +288,8 @@ struct leader_response {
     uint64_t number;
     unsigned outcome;
     struct span json, code, message, hint, fields;
-    /* The response's metadata, from the preceding record. Its data is NULL if the leader sent
-     * none. */
+    /* The response's metadata, from the preceding record. `facts.data` is NULL if the leader sent
+     * no metadata. */
     struct span facts;
 };
 

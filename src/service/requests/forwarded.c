@@ -106,7 +106,7 @@ static struct span fields_without_offers(const struct answer *a)
     if (offers == 0) {
         return a->fields;
     }
-    offers++; /* Also skip the comma after them. */
+    offers++; /* Also skip the comma after the suggestions. */
     return offers < a->fields.len ? span_make(a->fields.data + offers, a->fields.len - offers)
                                   : SPAN_EMPTY;
 }
@@ -254,8 +254,8 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
 }
 
 /* Queues the requests in a frame from the node at `address`. Returns false if the frame is
- * malformed. It is read twice: first to validate it and count the arguments and roles, then to fill
- * arrays of that size. */
+ * malformed. The first pass over the frame validates it and counts the arguments and roles. The
+ * second pass fills arrays of those sizes. */
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len)
 {
     struct reader r;

@@ -29,8 +29,8 @@ struct node_run {
     struct request proxy; /* The copy of the request that the script receives. */
     struct shared_args *args;
     struct pending *pending;
-    /* The newest log index that the client has seen. The requests that the script makes share it,
-     * so that they read the client's writes. */
+    /* The newest log index that the client has seen. The script's own requests use this index, so
+     * that they see the client's earlier writes. */
     uint64_t seen_index;
 };
 
@@ -42,8 +42,8 @@ static void node_run_free(struct node_run *run)
     mem_free(run);
 }
 
-/* Creates the state of a running node command, with its own copy of the request, which may outlive
- * the client. Returns NULL if memory runs out. */
+/* Creates the state of a running node command. The state has its own copy of the request, because
+ * the command may outlive the client's connection. Returns NULL if memory runs out. */
 static struct node_run *node_run_new(const struct request *r)
 {
     struct node_run *run = mem_zalloc(sizeof *run);
@@ -128,7 +128,9 @@ void service_answer(struct service *s, struct request *r, int code, const struct
         *seen = run->seen_index;
     }
     struct buf offers = BUF_INIT;
-    if (code != 0) { /* A user's script suggests alternative seats in the error's hint. */
+    /* A user's script can suggest alternative seats in the error's hint. Convert those suggestions
+     * to JSON fields. */
+    if (code != 0) {
         (void)offer_put_from_hint(&offers, OFFER_FREE_NEARBY, span_of(e->hint));
         (void)offer_put_from_hint(&offers, OFFER_POSSIBLE, span_of(e->hint));
     }

@@ -1,6 +1,6 @@
 /* A leader before version 0.3.0 sends no metadata ("facts", see command/answer_facts.h) with a
- * response. This file recovers it from the response's JSON or error text. If memory runs out, the
- * `facts` buffer is marked as failed. */
+ * response. This file recovers the metadata from the response's JSON or error text. If memory runs
+ * out, the `facts` buffer is marked as failed. */
 #include "base/json.h"
 #include "base/json_find.h"
 #include "base/limits.h"

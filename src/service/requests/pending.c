@@ -182,9 +182,9 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* If another node forwarded this request, tells that node that it was not evaluated, frees it and
- * returns true. A command of a transaction is reported to its transaction instead. Returns false,
- * without doing anything, for a local client's request. */
+/* Hands a request back to its sender unevaluated, because this node is not the leader. The sender
+ * is the node that forwarded the request, or the transaction that contains it. Frees the request
+ * and returns true. For a local client's request, it does nothing and returns false. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {

@@ -71,7 +71,8 @@ struct pending {
     uint64_t frame;       /* FORWARDED: the number of the frame that carried it. */
     uint64_t min_index;   /* INDEX: the log index that it waits for. */
     struct node_run *run; /* NODE: the running command. */
-    /* The enclosing transaction, if any; `number` is the position in it. */
+    /* The transaction that contains this command, or NULL. If it is set, `number` is the command's
+     * position in the transaction. */
     struct transaction *transaction;
 
     /* FLIGHT: the stored response. The offset and lengths refer to the group's `text`. */
@@ -80,26 +81,30 @@ struct pending {
     uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
 
     uint8_t state, resends;
-    bool responded;     /* It has its response, or was cancelled. */
-    bool wrote;         /* FLIGHT: its transaction is in the group's log entry. */
-    bool may_be_in_log; /* An earlier attempt may already be in a log. */
-    bool is_read;       /* The command never writes. */
-    bool is_admin;      /* It is a local request whose command needs admin access. */
-    bool confirmed;     /* It is a linearizable read and leadership has been confirmed. */
-    bool sent;          /* FORWARDED: it was included in a frame that was sent. */
-    /* INDEX: it waits only because another client has already seen that index. */
+    bool responded; /* The request has received its response, or was cancelled. */
+    bool wrote;     /* FLIGHT: its transaction is in the group's log entry. */
+    /* An earlier attempt of this request may already be in some node's Raft log. */
+    bool may_be_in_log;
+    bool is_read;  /* The command never writes. */
+    bool is_admin; /* A local client sent the request, and its command needs admin access. */
+    /* The request is a linearizable read, and leadership has been confirmed for it. */
+    bool confirmed;
+    bool sent; /* FORWARDED: it was included in a frame that was sent. */
+    /* INDEX: the read waits for `min_index` only because another client has already seen that
+     * index. */
     bool waits_for_others;
-    /* It has already waited for a log index once, so it no longer waits for indexes that other
-     * clients have seen. */
+    /* The read has already waited for a log index once, so it does not wait again for an index that
+     * other clients have seen. */
     bool waited_for_others;
-    bool reached; /* The index that it waited for has been reached. */
+    bool reached; /* This node has reached the log index that the read waited for. */
 
     uint64_t parsed; /* The value of registry_changes() when `call` was parsed, or 0. */
     char id_text[32];
     struct call call; /* The parsed arguments. The buffers are reused by later requests. */
 };
 
-/* Returns NULL if memory runs out. Free the pool only after every request has its response. */
+/* Creates the pool of requests, or returns NULL if memory runs out. Free the pool only after every
+ * request has its response. */
 struct pending_pool *pending_pool_new(struct env *env);
 void pending_pool_free(struct pending_pool *pool);
 size_t pending_count(const struct service *s); /* Returns the number of live requests. */
@@ -112,7 +117,8 @@ void pending_free(struct pending *p);
 void pending_set_state(struct pending *p, enum pending_state to);
 void pending_push(struct pending_list *l, struct pending *p);
 void pending_push_front(struct pending_list *l, struct pending *p);
-struct pending *pending_pop(struct pending_list *l); /* Returns NULL if the list is empty. */
+/* Removes and returns the first request, or NULL if the list is empty. */
+struct pending *pending_pop(struct pending_list *l);
 
 /* Parses the arguments into p->call and checks the user's access. A successful result is cached
  * until the command registry changes. Errors are not cached. */

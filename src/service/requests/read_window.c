@@ -53,7 +53,8 @@ void read_windows_free(struct read_windows *w)
     }
 }
 
-/* Rewinds the store to its committed state for the waiting reads, unless that has been done. */
+/* Rewinds the store to its committed state so that reads can be evaluated, unless this window has
+ * already rewound it. */
 static void open_window(struct window *w)
 {
     if (!w->open) {
@@ -71,8 +72,8 @@ void reject_index_timeout(struct pending *p)
     pending_reject(p, &e);
 }
 
-/* Requeues a read that was waiting for a log index, or rejects it if the wait failed and the index
- * is required. */
+/* Handles the end of a read's wait for a log index. The read is queued again if the index was
+ * reached or was optional (p->waits_for_others). Otherwise the read is rejected. */
 static void on_index_reached(void *arg, int status)
 {
     struct pending *p = arg;
@@ -136,8 +137,9 @@ static void confirm_missing(struct service *s, struct window *w, struct pending 
     }
 }
 
-/* Returns the time that a read sees: this node's clock, unless the state is newer. An idle cluster
- * appends no entries, so with the state's own time a scheduled sale would never appear to open. */
+/* Returns the current time for evaluating a read: the later of this node's clock and the time of
+ * the newest log entry. The entry's time alone is not enough, because an idle cluster appends no
+ * entries, so a scheduled sale would never appear to open. */
 static uint64_t read_time_ms(const struct service *s, const struct store *store)
 {
     uint64_t wall = s->env->ops->wall_ms(s->env), newest = store_time_ms(store);
@@ -160,7 +162,7 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
 }
 
 /* Returns the lowest log index that the read may be served from: the greater of --min-index and the
- * session's index. With --local, the session's index is ignored. */
+ * newest index that the client's session has seen. With --local, the session's index is ignored. */
 static uint64_t required_index(const struct pending *p)
 {
     const uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;
@@ -170,8 +172,8 @@ static uint64_t required_index(const struct pending *p)
     return *seen;
 }
 
-/* Returns the newest index that this node has returned to any client, or 0 if the read need not
- * wait for it. */
+/* Returns the newest log index that this node has sent to any client, which the read should wait
+ * for. Returns 0 if the read does not have to wait for other clients' writes. */
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
     bool session = p->r != NULL && p->r->seen_index != NULL;
@@ -264,8 +266,9 @@ static void on_reads_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Restores the store's uncommitted changes after the reads, queues their responses and starts the
- * waits of the remaining reads. */
+/* Ends a pass over the reads. It reapplies the store's uncommitted changes and queues the
+ * responses. For the reads that were not evaluated, it starts waiting for their log index or for a
+ * leadership check. */
 static void close_window(struct service *s, struct window *w)
 {
     struct pending *p;

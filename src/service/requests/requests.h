@@ -100,8 +100,8 @@ void forwarded_free(struct service *s);
 /* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
 
 /* Compatibility with a leader before version 0.3.0, which sends no metadata ("facts", see
- * command/answer_facts.h) with its responses. This is the only code that recovers it from a
- * response's JSON or message. It runs only during an upgrade. */
+ * command/answer_facts.h) with its responses. This is the only code that recovers the metadata from
+ * a response's JSON or message. It runs only during an upgrade. */
 
 /* Appends to `facts` what a current leader would have sent with this successful response. */
 void old_leader_result(struct buf *facts, struct span json);

@@ -18,6 +18,7 @@
 
 #define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
+/* Encodes `r` as a request ID, which resend_read() decodes on the leader. */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
@@ -80,8 +81,8 @@ static uint64_t count_identical(const struct store *store, struct span user, con
     return low;
 }
 
-/* Returns the ID of the stored result of the earlier write that `r` repeats, or an empty span if
- * there is none. */
+/* Returns the ID under which the result of an earlier write is stored, if the write `r` is a retry
+ * of that write. Otherwise returns an empty span. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {

@@ -14,20 +14,21 @@
 
 struct resend {
     uint64_t window_ms;
-    /* Which identical write this one may repeat: 1 for the latest, 2 for the one before, and so on.
-     * 0 means that it is certainly a new request. */
+    /* Selects the earlier identical write that this write may be a retry of: 1 for the latest, 2
+     * for the one before, and so on. 0 means that this write is certainly not a retry. */
     unsigned back;
-    uint64_t name;   /* Hash of the client's name for its connection. */
+    uint64_t name;   /* A hash of the name that the client has given its connection. */
     uint64_t unique; /* A value that is unique to this write. */
 };
 
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
-/* Returns false if resend_id() did not make `id`. */
+/* Decodes a request ID into `out`. Returns false if resend_id() did not make the ID. */
 bool resend_read(struct span id, struct resend *out);
 
 /* The leader calls the next two functions. `args_digest` is the digest of the command and its
  * arguments. The returned ID points into `out`. */
-/* Returns the ID of the earlier result that `r` repeats, or an empty span if there is none. */
+/* Returns the ID under which the result of an earlier write is stored, if the write `r` is a retry
+ * of that write. Otherwise returns an empty span. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 /* Returns the ID under which to store the result of `r`, so that a later retry finds it. */

@@ -34,7 +34,7 @@ void response_group_reject(struct response_group *g, struct pending *p, const st
 void response_group_send(struct response_group *g);
 
 void response_groups_push(struct response_groups *l, struct response_group *g);
-/* Returns NULL if the list is empty. */
+/* Removes and returns the first group, or NULL if the list is empty. */
 struct response_group *response_groups_pop(struct response_groups *l);
 /* Removes a group, which must be in the list. */
 void response_groups_remove(struct response_groups *l, struct response_group *g);

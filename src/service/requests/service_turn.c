@@ -63,7 +63,8 @@ void service_turn(void *arg)
     }
     read_window_run(s);
     s->in_turn = false;
-    /* The callbacks may submit new requests, which schedules another pass immediately. */
+    /* The response callbacks may submit new requests. A new request schedules another call of this
+     * function immediately. */
     send_ready_responses(s);
     forward_flush(s);
     forwarded_flush(s);

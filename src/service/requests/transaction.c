@@ -2,8 +2,10 @@
  * derived from the transaction's ID. The parts are adjacent in the queue, so only the expiry of
  * holds can come between them, even if they fill more than one entry.
  *
- * If leadership is lost, the whole transaction is sent to the next leader. Its own writes may have
- * broken its guards by then, so a stored result of a part counts as proof that the guards held. */
+ * A guard requires that an event is unchanged since the client's WATCH. If leadership is lost, the
+ * whole transaction is sent to the next leader. By then, the transaction's own writes may have
+ * changed the watched events. A stored result of a part therefore counts as proof that the guards
+ * held. */
 #include "service/requests/transaction.h"
 
 #include <stdio.h>
@@ -19,7 +21,8 @@ struct part_result {
     bool ok;
 };
 
-/* A transaction whose parts are running. It owns its request until the last part finishes. */
+/* A transaction whose commands (its parts) are running. It owns the client's request until the last
+ * command finishes. */
 struct transaction {
     struct pending *request;
     size_t count, open;
@@ -133,9 +136,9 @@ struct transaction_scan {
     size_t commands, arg_count;
 };
 
-/* Checks the guards and counts the commands of an encoded transaction. For each guard, appends a
- * byte to `exists` that says whether its event exists. Returns false if the encoding is
- * malformed. */
+/* Checks whether the watched events (the guards) of an encoded transaction are unchanged, and
+ * counts its commands. For each guard, appends a byte to `exists` that says whether the event
+ * exists. Returns false if the encoding is malformed. */
 static bool scan_transaction(struct span encoded, const struct store *store,
                              struct transaction_scan *out, struct buf *exists)
 {
@@ -232,8 +235,8 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
 }
 
 /* Puts the transaction's commands at the front of the queue if the watched events are unchanged or
- * an earlier attempt has already begun to run them. Sets *started to whether it did. Returns 0,
- * ERR_BUSY or ERR_NOMEM. */
+ * an earlier attempt has already begun to run the commands. Sets *started to whether the commands
+ * were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {

@@ -10,12 +10,14 @@
 
 #define TRANSACTION_COMMAND "USHER.TRANSACTION"
 
-/* The state of an event when the client started watching it. */
+/* The state of an event when the client started watching it. The guard "holds" while the event is
+ * unchanged, and is "broken" afterwards. */
 struct event_guard {
     uint64_t index; /* A change after this log index breaks the guard. */
     bool exists;    /* If true, removing the event also breaks the guard. */
 };
-/* A guard that always holds. It is used to find out whether an event exists. */
+/* A guard that no change can break. A transaction with this guard only reports whether the event
+ * exists. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);

@@ -13,10 +13,11 @@
 #include "base/log.h"
 
 struct active_policy {
-    struct buf first;          /* Policy bundle for a new cluster, or empty. */
-    char *first_path;          /* The bundle's path, or NULL if unknown. */
-    bool first_checked;        /* The bundle is known to compile. */
-    uint32_t compared_version; /* The last version that was compared with the bundle. */
+    struct buf first;   /* Policy bundle for a new cluster, or empty. */
+    char *first_path;   /* The bundle's path, or NULL if unknown. */
+    bool first_checked; /* The bundle in `first` is known to compile. */
+    /* The last policy version that was compared with the bundle in `first`. */
+    uint32_t compared_version;
 
     bool stale;                /* The committed version may be newer than the loaded one. */
     uint32_t failed_version;   /* A committed version that failed to load on this node, or 0. */
@@ -54,8 +55,8 @@ void active_policy_free(struct active_policy *a)
     }
 }
 
-/* Returns the name of the plugin that does not load or has recently failed, or NULL. Sets the
- * matching flag in *state. */
+/* Returns the name of a plugin that cannot be loaded or has recently raised an error, or NULL if
+ * there is none. Sets PLUGIN_REFUSED or PLUGIN_FAILED, respectively, in *state. */
 static const char *troubled_plugin(const struct service *s, uint64_t *state)
 {
     const struct error *why;
@@ -80,8 +81,8 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (failed ? POLICY_FAILED : 0);
-    /* The vitals have space for only one error location, so a policy error takes priority over a
-     * plugin error. */
+    /* The status report has space for only one error location, so a policy error takes priority
+     * over a plugin error. */
     uint64_t flag = 0;
     const char *place =
         a->failed_version != 0 || failed ? a->errors.location : troubled_plugin(s, &flag);
@@ -155,7 +156,8 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
     return true;
 }
 
-/* Logs, once per version, how to deploy the profile's policy if it differs from the active one. */
+/* If the profile's policy differs from the active policy `rec`, logs how to deploy the profile's
+ * policy. The message is logged once per active version. */
 static void log_if_profile_differs(struct active_policy *a, const struct policy_record *rec)
 {
     char sha[SHA256_HEX_BYTES];

@@ -15,7 +15,8 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* One effect deletes at most this time span of stored results, which keeps each iteration short. */
+/* One effect deletes only the stored request results of this many milliseconds, which keeps each
+ * event loop iteration short. */
 #define RESULT_SLICE_MS    50
 /* The longest time for which the timer is set. */
 #define LOOK_AHEAD_MS      60000
@@ -138,7 +139,8 @@ static bool ended_orders_due(const struct service *s, const struct store *store,
     return o != NULL && o->changed_ms + s->housekeeping->keep_ended_ms < time_ms;
 }
 
-/* Deploys the profile's policy in the open entry, if the cluster needs its first one. */
+/* Adds the deployment of the profile's policy to the open log entry, as the cluster's first policy.
+ * It does nothing if that policy does not compile. */
 static void put_first_policy(struct service *s)
 {
     struct effect f;
@@ -148,7 +150,8 @@ static void put_first_policy(struct service *s)
     }
 }
 
-/* Deletes the oldest stored request results, covering at most RESULT_SLICE_MS at a time. */
+/* Deletes the oldest stored request results. One call deletes only results that were stored within
+ * RESULT_SLICE_MS of the oldest. */
 static void drop_results(struct service *s, struct store *store, uint64_t time_ms)
 {
     uint64_t oldest = store_oldest_result_ms(store);
@@ -212,9 +215,10 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
     store_tx_end(store);
 }
 
-/* Adds a transaction from an expiry or policy tick to the entry, and returns whether there is time
- * for more. A hook or a long waiting list can make each expiry slow. The remainder runs in a later
- * iteration, so that heartbeats are sent in between. */
+/* Adds a transaction from a hold's expiry or from the policy's periodic tick to the open entry.
+ * Returns whether this batch has time for more of that work. A hook or a long waiting list can make
+ * each expiry slow, so the remaining work runs in a later iteration, and heartbeats are sent in
+ * between. */
 static bool on_expired(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;

@@ -1,15 +1,17 @@
 /* Records rejected requests on disk and collects them from all nodes for policy rehearsals.
  *
  * Records are buffered. After one second or 64 KiB, a background job appends them to DIR/refused. A
- * full file is renamed to refused.1, replacing the previous one, so about twice `file_bytes`
- * is kept. A collection flushes and reads the local files and asks every other member for theirs.
+ * full file is renamed to refused.1, replacing the previous one, so about twice `file_bytes` is
+ * kept. To collect the records, a node flushes and reads its own files, and requests the records of
+ * every other member.
  *
  * Jobs run one at a time and in order, so a read sees all earlier writes. Only one collection runs
  * at a time, and its callback is called exactly once.
  *
  * A disk error loses records and is logged once. No request waits for the disk, and the files are
  * not synced, because they are not part of the state. A member that does not respond in time is
- * counted as missing. A record truncated by a crash ends its file (see rejection_record_next()). */
+ * counted as missing. If a crash has truncated a record, reading of that file stops there (see
+ * rejection_record_next()). */
 #include <stdio.h>
 #include <string.h>
 
@@ -26,13 +28,15 @@
 #define FLUSH_MS           1000
 #define FLUSH_LEN          (64 * 1024)
 #define COLLECT_TIMEOUT_MS 2000
-#define FILE_BYTES_MAX     (16ull * 1024 * 1024) /* Both files must fit into one frame. */
+/* The limit for one record file. The current and the rotated file must together fit into one
+ * network frame. */
+#define FILE_BYTES_MAX     (16ull * 1024 * 1024)
 #define PATH_LEN           4200
 
-/* A request for this node's records, from the local collection or from a peer. */
+/* A request for this node's recorded rejections, made by this node itself or by a peer. */
 struct record_request {
     struct record_request *next;
-    uint64_t number;                     /* The number of the requester's collection. */
+    uint64_t number; /* Identifies the request, so that the requester can match the response. */
     char address[ADDRESS_BYTES_MAX + 1]; /* The peer's address, or "" for this node. */
 };
 
@@ -58,7 +62,7 @@ struct recorder {
     void *arg;
     struct buf all;
     uint64_t number;
-    /* Members that may still respond, and members that are unreachable. */
+    /* The numbers of members that may still respond, and of members that are unreachable. */
     unsigned waiting, missing;
     struct env_timer *deadline;
 };
@@ -84,7 +88,7 @@ static void finish_collection(struct recorder *r)
     buf_free(&r->all);
 }
 
-/* Ends a collection without waiting for the remaining nodes. */
+/* Stops collecting recorded rejections at the timeout, without waiting for the remaining nodes. */
 static void on_deadline(void *arg)
 {
     struct recorder *r = arg;
@@ -357,8 +361,8 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
     add_record_request(r, "", r->number);
 }
 
-/* Handles a frame from another node that either requests this node's recorded rejections or carries
- * that node's. */
+/* Handles a frame from another node. The frame either requests this node's recorded rejections, or
+ * delivers the sender's recorded rejections. */
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len)
 {

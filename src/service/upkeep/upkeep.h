@@ -17,7 +17,8 @@ void active_policy_free(struct active_policy *a);
 
 /* Makes the next active_policy_update() check whether the committed policy has changed. */
 void active_policy_mark_stale(struct service *s);
-/* Call after each commit to detect a new policy. */
+/* Checks whether a commit has changed the policy or the plugins. If so, the next
+ * active_policy_update() loads them. Call it after each commit. */
 void active_policy_note_commit(struct service *s);
 /* Loads the committed policy if it has changed or the active one has run out of memory. Do not call
  * it while a batch is open. Returns whether the active version changed since the last call. */
@@ -29,9 +30,9 @@ bool active_policy_is_pending(const struct service *s);
 
 /* Returns the committed version that failed to load on this node, or 0. */
 uint32_t active_policy_failed_version(const struct service *s);
-/* Returns whether the cluster has a policy but this node has none loaded, for example because it no
- * longer loads after an upgrade. The built-in commands would then run without the venue's rules, so
- * the leader accepts only `policy` commands. */
+/* Returns whether the cluster has a policy but this node has none loaded, for example because the
+ * policy no longer loads after an upgrade. The built-in commands would then run without the venue's
+ * rules, so the leader accepts only `policy` commands. */
 bool active_policy_missing(const struct service *s);
 /* Records a runtime error of the policy and logs its location, at a limited rate. */
 void active_policy_report_error(struct service *s, const struct error *e);
@@ -44,7 +45,8 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 
 /* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
 
-/* Returns NULL if memory runs out. `keep_ended_ms` is as in struct service_options. */
+/* Creates the housekeeping state, or returns NULL if memory runs out. `keep_ended_ms` is as in
+ * struct service_options. */
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
 void housekeeping_free(struct housekeeping *h);
 

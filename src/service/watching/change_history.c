@@ -213,8 +213,8 @@ static bool build_json(struct change_history *h, struct stored_change *k)
 static bool view_change(struct change_history *h, struct stored_change *k, struct change_view *out)
 {
     if (k->json == NULL && !build_json(h, k)) {
-        /* Mark the history as covering no entries, but free nothing, because other readers may
-         * still use their changes. */
+        /* Mark the history as covering no entries. Free nothing, because other readers may still be
+         * using the stored changes. */
         h->from = h->reached;
         return false;
     }

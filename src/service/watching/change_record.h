@@ -5,8 +5,8 @@
 
 #include "store/store.h"
 
-/* A status change of a seat or area. It uses the name, because the seating chart may no longer
- * exist when the record is read. */
+/* A status change of a seat or standing area. The seat or area is identified by its name instead of
+ * its number, because the seating chart may no longer exist when the record is read. */
 struct place_change {
     struct span name;
     uint32_t count; /* Number of standing places for an area, or 0 for a seat. */

@@ -24,14 +24,19 @@ struct event_reader {
     void *arg;
     uint64_t after;
     struct history_cursor cursor;
-    struct event_state *state;     /* The state to deliver next. It may still be loading. */
-    struct event_state *delivered; /* The state last delivered, kept alive until the next call. */
+    /* The event's full state that is delivered next. It may still be loading. */
+    struct event_state *state;
+    /* The full state that was delivered last, kept alive until the next event_reader_next(). */
+    struct event_state *delivered;
     /* Links in the state's list of waiting readers. */
     struct event_reader *next, *prev;
     bool waiting;             /* Whether the reader is in that list. */
     uint64_t backlog_checked; /* The backlog up to this index is known to be within the limit. */
-    struct policy_user user;  /* Only its access level and staff role are set. */
-    bool validating;   /* The state was requested only to check that its index reaches `after`. */
+    /* The client's user, with only the access level and the staff role set. */
+    struct policy_user user;
+    /* The full state was requested only to check that `after` is not ahead of the leader's log
+     * index. */
+    bool validating;
     bool state_shared; /* The state was requested by another reader, so it may be older than
                           `after`. */
     bool index_valid;  /* `after` is known to be a valid index of this cluster. */
@@ -140,7 +145,8 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* A reader that got a usable state may share the next one too. */
+    /* If the state is new enough, clear the flag, so that this reader may reuse another reader's
+     * request next time too. */
     r->state_shared = r->state_shared && !reaches;
     if (r->validating && reaches) {
         r->index_valid = true;
@@ -163,7 +169,8 @@ enum need {
     NEED_CHECK   /* Only the index of the leader's state, to validate `after`. */
 };
 
-/* Returns whether this node has neither the event nor any change to it after the reader's index. */
+/* Returns true if this node's store lacks the reader's event, and the history has no change to that
+ * event after the reader's index. */
 static bool is_unknown_event(const struct event_reader *r)
 {
     return store_event(cluster_store(r->service->cluster), event_of(r)) == NULL &&

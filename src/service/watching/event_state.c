@@ -89,7 +89,8 @@ static void load_state(struct event_state *st)
         .cb = on_response,
         .arg = st,
     };
-    /* Only the readers of operators get this far for a draft. */
+    /* Only operators' readers can request the state of a draft event, so it is safe to read it with
+     * operator access. */
     if (st->request.user.access < ACCESS_OPERATOR &&
         event_state_is_draft(st->service, st->argv[1])) {
         st->request.user.access = ACCESS_OPERATOR;

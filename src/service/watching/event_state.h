@@ -27,10 +27,10 @@ struct event_state {
     char id[ID_BYTES_MAX];
 };
 
-/* Returns a state that is at least as new as `index`, or one that is still loading. If `newest` is
- * true, it is read through the leader. If `shared` is false, a new request is always made; use that
- * when a shared request turned out to be too old. Returns NULL if memory runs out. Release the
- * result with event_state_release(). */
+/* Returns an event's full state that is at least as new as `index`, or one that is still loading.
+ * If `newest` is true, the state is read through the leader. If `shared` is false, no cached or
+ * loading state is reused; pass false when a reused state turned out to be too old. Returns NULL if
+ * memory runs out. Release the result with event_state_release(). */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared);
 void event_state_release(struct event_state *st);

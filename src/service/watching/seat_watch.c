@@ -135,8 +135,8 @@ struct watch *service_watch(struct service *s, struct span event, watch_cb cb, v
     return w;
 }
 
-/* Passes `cb` the changes of all events after index `after`. If some are no longer in the history,
- * it calls `cb` with index 0. */
+/* Passes `cb` the changes of all events after index `after`. If some of those changes are no longer
+ * in the history, it calls `cb` with index 0 to signal the gap. */
 static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *arg)
 {
     uint64_t from, reached;
@@ -244,6 +244,8 @@ void feed_notify_request(struct service *s, struct span json)
     notify_list(s->watching, LIST_REQUESTS, 0, json);
 }
 
+/* Extends the change history to the committed log index, and notifies the scripts that follow
+ * commits. */
 void feed_notify_commit(struct service *s, uint64_t index)
 {
     history_advance(s->watching->history, index);
@@ -386,8 +388,9 @@ static void publish_change(struct service *s, struct event_change *c)
     }
 }
 
-/* Handles a change to a draft. It stays out of the history, so every reader that is behind it needs
- * the full state. The watches that may see the draft are notified without JSON. */
+/* Handles a change to a draft event, which must not be published. The history is discarded up to
+ * this change, so every reader at an earlier index has to load the full state again. The watches
+ * that may see the draft are notified without JSON. */
 static void withhold_change(struct service *s, struct span event, uint64_t index)
 {
     history_discard_through(s->watching->history, index);
@@ -417,8 +420,9 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-/* Publishes `count` seat changes of one event. A very large change that has no watcher resets the
- * history instead. */
+/* Publishes `count` seat changes of one event. If there are more than EVENT_CHANGES_MAX and the
+ * event has no watcher, the changes are not stored, and the history up to `index` is discarded
+ * instead. */
 static void publish_event_changes(struct service *s, uint64_t index, const struct seat_change *t,
                                   size_t count)
 {

@@ -14,7 +14,7 @@ struct change_history *watch_history(const struct service *s);
 /* Gets the covered range: the history has every change with an index in (from, reached]. Returns
  * false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
-/* Returns the list of cached states, newest first. */
+/* Returns the head of the list of cached full states of events, which is sorted newest first. */
 struct event_state **watch_states(struct service *s);
 
 /* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
