@@ -61,7 +61,7 @@ static void free_closed(struct env_job *job)
 /* Frees a dry run that has no operation in progress. */
 static void dry_run_free(struct dry_run *d)
 {
-    /* The node is stopping and may not run another background job, so free the copy now. */
+    /* A stopping node may not run another background job, so it frees the copy immediately. */
     if (d->s->halting) {
         d->job.arg = d;
         close_copy(&d->job);
@@ -147,7 +147,7 @@ static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
     struct env *env = d->s->env;
-    /* The task was killed, and the cluster may already be closed. */
+    /* If the task was killed, do not use the cluster, which may already be closed. */
     int rc = d->await->task == NULL
                  ? ERR_CANCELED
                  : cluster_replay_copy(d->s->cluster, &d->from, &d->at, SLICE_BYTES, &d->entries);
