@@ -20,7 +20,7 @@ local function sorted_keys(t)
     return keys
 end
 
--- Time fields whose names could mean something else in another command.
+-- For each of these commands, a response field that holds a time. In other commands, the same name may not be a time.
 local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.
@@ -33,7 +33,7 @@ local COUNTS = { "free", "held", "booked", "blocked" }
 
 local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
 
---- Formats a seat as a command argument. With `events`, the event's ID comes first.
+--- Formats a seat or standing area as a command argument. If `events` is true, the event's ID is added as a prefix.
 local function word_of(item, events)
     local word = seat_of(item)
     if item.count then word = word .. "*" .. item.count end
@@ -41,7 +41,7 @@ local function word_of(item, events)
     return events and item.event and item.event .. ":" .. word or word
 end
 
---- Returns true if the places are not all at the same event.
+--- Returns true if the seats and standing areas in `places` are not all at the same event.
 local function several_events(places)
     for _, item in ipairs(places) do
         if type(item) == "table" and item.event ~= places[1].event then return true end
@@ -122,8 +122,8 @@ local function beside_orders(value)
     return rest
 end
 
---- Adds an `event` column to orders. An order for several events gets none, because each of its seats is shown with its
---- event.
+--- Returns the rows with an `event` field added to each order. An order for several events does not get the field,
+--- because each of its seats is shown with its event.
 local function with_event(rows)
     local out = {}
     for i, row in ipairs(rows) do
@@ -139,7 +139,7 @@ local function with_event(rows)
 end
 
 --- Replaces the `counts` column with one column for each seat status, and returns the new rows and columns. The new
---- columns take its position if `in_place` is true, and otherwise come last.
+--- columns go where `counts` was if `in_place` is true, and otherwise at the end.
 local function expand_counts(rows, columns, in_place)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end

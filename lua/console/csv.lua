@@ -10,9 +10,9 @@ local beside_orders, columns_of = answer_rows.beside_orders, answer_rows.columns
 
 local M = {}
 
---- Returns a true value if text that starts with a formula sign is harmless: a number, a phone number, or one word such
---- as "@ann". Programs use those as IDs and expect them unchanged, and a spreadsheet cannot call a function or a
---- program with them.
+--- Returns a true value if text that starts like a spreadsheet formula is harmless: a number, a phone number, or one
+--- word such as "@ann". Other programs use such text as IDs and expect it unchanged, and it cannot make a spreadsheet
+--- call a function or a program.
 local function is_plain(text)
     return tonumber(text) ~= nil or text:find "^%+%d[%d ()./-]*$" or text:find "^[+@-][%w_.@\128-\255-]*$"
 end

@@ -1,6 +1,6 @@
---- The CSV columns of the built-in commands, so that they do not depend on the rows. Commands that send their own
---- columns, or whose responses have no optional fields, need no entry. Programs read columns by position, so new ones
---- are added at the end.
+--- The CSV columns of the built-in commands. The columns are fixed, so that the header does not depend on which fields
+--- the rows have. A command needs no entry if it sends its own columns or if its response has no optional fields.
+--- Programs read columns by position, so add new columns at the end.
 local M = {}
 
 --- Returns a CSV layout with the space-separated column `names`. The layout applies to responses that have the field
@@ -31,7 +31,8 @@ local PLUGIN_DETAILS = layout("name version enabled revision author time summary
     .. " jobs revisions files index data_bytes", "revisions")
 local LOG = layout "index term time user what kind request effects"
 
---- The layouts of each command. The first one that matches applies, and the first of all applies to an empty list.
+--- The CSV layouts of each command. A response uses the first layout whose `key` field it has. An empty list uses the
+--- command's first layout.
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"
@@ -108,8 +109,9 @@ for names, shared in pairs {
     for name in names:gmatch "%S+" do LAYOUTS[name] = { shared } end
 end
 
---- Returns the fixed columns of a response, or nil if it has none. A user's command may have the name of a built-in
---- one, so the first row must match too. Orders and events from any other source are recognized by their fields.
+--- Returns the fixed CSV columns of a response, or nil if it has none. A policy's command may have the name of a
+--- built-in command, so the fields of the first row are checked too. Orders and events in the response of any other
+--- command are recognized by their fields.
 ---@param command string? The first word of the command line.
 ---@param row any The first row, or nil if there is none.
 ---@return string[]?

@@ -15,7 +15,7 @@ M.SETTINGS = [[
 }
 ]]
 
---- The files that declare the globals of each kind of folder.
+--- The annotation files that declare the globals available to a policy, a script and a plugin.
 local GLOBALS = {
     policy = { "usher/types/policy_globals" },
     script = { "node/script_types" },

@@ -1,5 +1,5 @@
---- Helps the user to type a line: hints, prompts for missing arguments, confirmation of dangerous commands, and which
---- lines stay out of the history. It runs in the client. Only the node decides what a line means.
+--- Helps the user to type a console line. It provides hints, prompts for missing arguments, confirms dangerous
+--- commands, and keeps secrets out of the history. It runs in the client. Only the node decides what a line means.
 local line_values = require "console.line_values"
 local lua_help = require "console.lua_help"
 local typed_lines = require "console.typed_lines"
@@ -72,8 +72,8 @@ local function word_at(line, at)
     return table.concat(parts), at, quote == nil
 end
 
---- Splits a line into words as a shell would. `open` is true if the last word may still grow, and `broken` if it has an
---- unclosed quote or bracket.
+--- Splits a line into words as a shell would. The result `open` is true if the user may still be typing the last word.
+--- The result `broken` is true if that word has an unclosed quote or bracket.
 ---@return string[] words, boolean open, boolean broken
 function M.words(line)
     local words, at, closed = {}, 1, true
@@ -120,7 +120,8 @@ local function parts_of(definition)
     return positionals, options
 end
 
---- Returns the number of positional arguments given, the set of options given, and the option that still needs a value.
+--- Examines the first `count` words of a command line. Returns the number of positional arguments, the set of options
+--- used, and the definition of a final option that still needs its value (or nil).
 local function given(definition, words, count)
     local positionals, used, waiting, ended = 0, {}, nil, false
     for i = 2, count do
@@ -164,7 +165,8 @@ function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+(%S+)%s*$" end
 local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan = true, recover = true,
     restore = true, tls = true }
 
---- Returns a hint for a failed line that was probably meant for the shell, or nil.
+--- Returns a hint for a failed console line that is an incomplete `run` or belongs in the shell, such as `bench`.
+--- Returns nil for any other line.
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
@@ -229,11 +231,11 @@ function M.with_values(results, line, typed)
     return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
 end
 
--- The argument types for which `>` is never a value.
+-- The argument types that can never have the value `>`, so that `>` in their position redirects the output.
 local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, time = true }
 
---- Recognizes `> FILE LINE` and `COMMAND ARG... > FILE`. At the end of a line, `>` is data if the command accepts it
---- and the following word as arguments.
+--- Parses an output redirection, `> FILE LINE` or `COMMAND ARG... > FILE`. Returns the file and the line to run, or
+--- nil. In the second form, there is no redirection if the command accepts both `>` and the next word as arguments.
 ---@return string? file, string? line
 function M.redirection(line)
     local at = line:match "^%s*>%s*()[^%s>]"
@@ -296,8 +298,9 @@ function M.hint(line)
     return table.concat(parts, " ")
 end
 
---- Returns the prompt for the first missing argument and its default. Returns nil if the line is complete or is Lua. An
---- argument that has a default is prompted for only if `started` is set, which means that prompting has already begun.
+--- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if the
+--- line is complete or is Lua. `started` is set once the console has prompted for an earlier argument. Only then are
+--- arguments with a default prompted for.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -322,7 +325,8 @@ function M.ask(line, started)
     return question
 end
 
---- Appends a value to a line, quoted as one word. With `many`, the value may be several words.
+--- Appends a value to a command line, quoting it as one word if necessary. If `many` is set, spaces in the value
+--- separate several arguments.
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
     local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S") -- would turn the line into Lua
@@ -341,8 +345,8 @@ end
 
 -- ---- Confirmation of dangerous commands ----------------------------------------------------
 
--- The commands that need confirmation on a terminal. WHAT is replaced by the first argument. The optional function
--- returns whether this particular line needs it.
+-- The commands that need confirmation on a terminal, each with a description of its effect. WHAT in the description is
+-- replaced by the command's first argument. An optional function returns whether the given words need confirmation.
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it",
         function(words) for _, w in ipairs(words) do if w == "--cancel-orders" then return true end end end },
@@ -361,7 +365,7 @@ local function question_of(danger, words)
     return ("This will %s. Continue? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
 end
 
---- Returns the confirmation prompt for a line or nil, and the line without --yes.
+--- Returns two values: the confirmation prompt for a console line (nil if it needs none), and the line without --yes.
 ---@return string? question, string line
 function M.confirm(line)
     local command = select(2, M.redirection(line)) or line
@@ -382,7 +386,7 @@ function M.confirm(line)
 end
 
 --- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
---- include --yes, returns nil and its position as a string.
+--- include --yes, returns nil and the index of --yes as a string.
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
@@ -404,8 +408,9 @@ local function has(words, word)
     return false
 end
 
---- Returns what to do before confirming a command. "show" means to run it with --dry-run and show the quorum before and
---- after. "none" means that it changes nothing and needs no confirmation. nil means to confirm as usual.
+--- Returns what to do before confirming a command that is given as a list of words. "show" means to run the command
+--- with --dry-run and show the quorum before and after the change. "none" means to skip the confirmation, because the
+--- command is harmless. nil means to confirm as usual.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
     if has(words, "--yes") then return nil end
@@ -423,7 +428,8 @@ end
 
 local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] = true }
 
---- Returns the message for Ctrl-C during a membership change, whose outcome would otherwise be unclear.
+--- Returns the message to print if Ctrl-C interrupts the command in `words`, or nil unless the command changes the
+--- cluster's membership. The outcome of such a change would otherwise be unclear.
 function M.interrupted_words(words)
     if not CHANGES[words[1] and words[1]:lower()] or has(words, "--dry-run") then return nil end
     return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
@@ -437,7 +443,8 @@ function M.interrupted(line)
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }
 end
 
---- Returns where a line may be remembered: "file" for the history file, "session" for memory only, or nil.
+--- Decides whether a line goes into the console's history. Returns "file" for the history file, "session" for memory
+--- only, or nil if the line must not be stored.
 function M.keep(line)
     -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end
@@ -479,7 +486,7 @@ end
 
 -- ---- The prompt ------------------------------------------------------------------------------
 
---- Returns the prompt, such as `node0(leader)@default> `.
+--- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding.
 ---@param status { node: string, role: string, profile: string }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
@@ -494,7 +501,8 @@ function M.more() return "...> " end
 
 local LIST_MAX = 120
 
---- Adds the completions for `set output`, which the node does not know, to the node's completions.
+--- Returns the node's completions (`answer`) for the text `typed`, extended for `set output`. The console handles that
+--- command itself, so the node cannot complete it.
 ---@return { from: integer, items: table[], hint: string? }
 local function with_own(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
@@ -530,7 +538,8 @@ local function path_offset(typed)
     end
 end
 
---- Returns the files that complete the last word, or nil if it is not a path or no file matches.
+--- Returns the completions for a local file path at the end of `typed`. Returns nil if the last word is not a path or
+--- no file matches.
 local function path_completions(typed)
     local offset = path_offset(typed)
     if not offset then return nil end
@@ -561,7 +570,8 @@ local function common(items)
     return prefix
 end
 
---- Formats completion candidates for a terminal: one per line if they are few and have help, and otherwise in columns.
+--- Formats completion candidates for a terminal. Up to 30 candidates that have help texts get one line each. Other
+--- lists are shown in columns.
 local function listing(items, width)
     local explained, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do
@@ -612,7 +622,7 @@ function M.tab(answer, typed, width)
     return "", listing(items, tonumber(width))
 end
 
---- See lua/console/rehearsal_text.lua.
+--- Summarizes a `policy rehearse` report (see lua/console/rehearsal_text.lua).
 M.rehearsal = require("console.rehearsal_text").lines
 
 return M

@@ -3,8 +3,8 @@
 --- ordinary command, which can be retried in another session.
 local M = {}
 
--- The argument types whose values never start with $. Only these are replaced in lines from -c or from a pipe, because
--- a program may pass such text as data.
+-- The argument types whose values never start with $. In lines from -c or from a pipe, only arguments of these types
+-- are evaluated, because a program may pass text that starts with $ as data in other arguments.
 local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
 
 --- Returns the Lua expression of an argument such as `$a.b[1]` or `$(1 + 2)`, and the variable that it starts with.
@@ -46,7 +46,8 @@ end
 
 local function quoted(text) return '"' .. text:gsub('["\\]', "\\%0") .. '"' end
 
---- Returns the text of one argument, or nil. An order or a place stands for its ID or label.
+--- Converts a Lua value to the text of one command argument, or returns nil if it cannot. A table for an order becomes
+--- the order's ID, and a table for a seat or standing area becomes its label.
 local function argument_text(value, argument)
     if type(value) ~= "table" then return tostring(value) end
     if argument.type == "seat" and value.area then return ("%s*%d"):format(value.area, value.count or 1) end

@@ -1,5 +1,5 @@
 --- Formats streaming output: a seat map that is redrawn in place on a terminal, or a list that grows row by row. The
---- module holds the state of one statement, and M.reset() starts the next.
+--- module keeps the display state of the current statement. Call M.reset() before the next statement.
 local seat_map = require "console.seat_map"
 local width = require "console.text_width"
 
@@ -18,7 +18,8 @@ local function find_seats(value)
     return seats
 end
 
---- Shortens the map to the height of the screen. It keeps the last line and reports how many are hidden.
+--- Shortens the lines of a seat map to `available` lines. It keeps the last line, and inserts a line that reports how
+--- many lines are hidden.
 local function fit(lines, available, columns)
     if #lines <= available then return lines end
     local out = table.move(lines, 1, available - 2, 1, {})
@@ -29,7 +30,8 @@ local function fit(lines, available, columns)
     return out
 end
 
---- Draws the map over the previous one.
+--- Returns the terminal output that replaces the displayed seat map with the current one. `changed` is the set of seats
+--- to highlight.
 local function redraw(context, changed)
     local lines = seat_map.draw(context, state.map, changed)
     if state.note then lines[#lines + 1] = width.short(state.note, context.width) end

@@ -16,10 +16,11 @@ local with_event, beside_orders = answer_rows.with_event, answer_rows.beside_ord
 local expand_counts = answer_rows.expand_counts
 local COUNTS = answer_rows.COUNTS
 
--- A value moves below its name if it would have fewer columns than this beside it.
+-- A value is printed below its name if fewer than this many terminal columns are left beside the name.
 local VALUE_MIN = 16
 
---- Appends a name and its value. A value that is too long wraps with a hanging indent.
+--- Appends a field's name, padded to `widest` columns, and its value `text` to `lines`. A value that is too long wraps
+--- with a hanging indent.
 local function field(context, lines, name, widest, text)
     local line = pad(name, widest) .. "  " .. text
     if context.piped or width_of(line) <= context.width then
@@ -73,7 +74,7 @@ local function wrapped_columns(context, widths)
     if available >= COLUMN_MIN then return { [first] = available, [second] = available } end
 end
 
---- Appends the lines of one row, wrapping the given columns.
+--- Appends one table row, whose cell texts are `list`, to `lines`. `wrapped` maps each column to wrap to its width.
 local function row_lines(lines, list, widths, wrapped)
     local broken, height = {}, 1
     for j, available in pairs(wrapped) do
@@ -127,8 +128,8 @@ end
 
 local AREAS = "+ general admission places; `event EVENT` shows each area"
 
---- Merges the counts of areas into the seat counts, as in 19+480, because separate columns would not fit on a terminal.
---- Returns the rows, the columns, and a legend if any row has areas.
+--- Merges the counts of standing areas into the seat counts, as in 19+480, because separate columns would not fit on a
+--- terminal. Returns the rows and the columns, and also a legend if any row has standing areas.
 local function with_areas(rows, columns)
     local out, names, legend = {}, {}, nil
     for i, row in ipairs(rows) do
@@ -184,7 +185,8 @@ local function has_payment_news(order)
     return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
 end
 
---- Removes the columns `paid` and `balance` unless a row needs them or they are `wanted`.
+--- Returns the columns without `paid` and `balance`. It keeps them if a row's status and price do not imply their
+--- values, or if specific columns were requested in `wanted`.
 local function without_plain_payments(rows, columns, wanted)
     for _, row in ipairs(rows) do
         if has_payment_news(row) or #(wanted or {}) > 0 then return columns end
@@ -393,7 +395,7 @@ function M.render(text, value, columns, context)
     if answer_rows.has_holes(value) then value, columns = indexed_rows(value), { "index", "value" } end
     value = amounts.report(context.command, value) or value
     if context.format == "csv" then return csv.text(context, value, columns) end
-    -- a chart stays JSON, so that it can be saved
+    -- A seating chart is printed as JSON, so that the user can save it to a file.
     if type(value) == "table" and value.sections and value.areas then return text end
     return as_table(context, value, columns)
 end

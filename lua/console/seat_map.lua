@@ -1,6 +1,6 @@
 --- Draws a response of `seats` as a map, with one character per seat, gaps for aisles, and a legend. Seat numbers
---- appear above a section if all its rows share them. The map is readable without colour. Seats are spaced out if the
---- widest row fits, and a row that is too wide even without spaces wraps.
+--- appear above a section if they line up in all its rows. The map is readable without colour. Seats are separated by
+--- spaces if the widest row then fits. A row wraps if it is too wide even without spaces.
 local width = require "console.text_width"
 
 local M = {}
@@ -17,7 +17,8 @@ local function paint(context, text, code)
     return ("\27[%sm%s\27[0m"):format(code, text)
 end
 
---- Returns the number of each category by name, and the list of names.
+--- Numbers the seat categories in order of appearance. Returns a map from each name to its number, and the list of
+--- names.
 local function categories_of(rows)
     local numbers, names = {}, {}
     for _, row in ipairs(rows) do
@@ -67,7 +68,7 @@ local function row_width(row, step)
     return used
 end
 
---- Returns the columns per seat: 2 if every row fits that way, otherwise 1.
+--- Returns how many terminal columns to use per seat: 2 if every row then fits in `available` columns, and otherwise 1.
 local function step_of(rows, available)
     for _, row in ipairs(rows) do
         if row_width(row, 2) > available then return 1 end
@@ -95,7 +96,8 @@ end
 
 -- ---- Seat numbers --------------------------------------------------------------------
 
---- Returns the seat number at each column, or nil if the rows of the section disagree or wrap.
+--- Returns a map from terminal columns to seat numbers for one section. Returns nil if the seat numbers of its rows do
+--- not line up, or if a row wraps.
 local function numbers_of(map, rows)
     local numbers, places = {}, {}
     for _, row in ipairs(rows) do
@@ -111,8 +113,8 @@ local function numbers_of(map, rows)
     return numbers
 end
 
---- Returns the line above a section with the first and every fifth seat number, or nil if the rows share fewer than
---- five numbers.
+--- Returns the line of seat numbers to print above a section. It shows the first number and the multiples of five.
+--- Returns nil if the rows have fewer than five numbers or the numbers do not line up.
 local function ruler(map, rows)
     local numbers = numbers_of(map, rows) or {}
     local columns = {}

@@ -1,9 +1,9 @@
 --- Finds the files that a console line refers to, and pasted lines that must run together. It has no side effects.
 local M = {}
 
---- If pasted text starts with `local`, returns as many of its lines as form one Lua chunk, because running them
---- separately would lose the variable. The last line may be an expression, whose value is then shown. Returns nil if
---- the first line should run alone.
+--- Groups pasted lines that start with `local`, because running them separately would lose the variable. Returns the
+--- longest run of leading lines that forms one Lua chunk. If its last line is an expression, the chunk returns that
+--- value. Returns nil if the first line should run alone.
 ---@param text string
 ---@return string? statement, string? bytes the length of the text used, without the final newline
 function M.pasted(text)

@@ -1,8 +1,8 @@
 --- Serves one session of the Debug Adapter Protocol on standard input and output, for `usher policy debug --dap`.
 ---
---- The `initialized` event follows the `launch` request, because breakpoints can only be checked against a request. A
---- local file stands for a file of the policy only if their texts are equal. Otherwise the editor gets the text from
---- the adapter.
+--- The adapter sends the `initialized` event only after `launch`, because it cannot check breakpoints until it knows
+--- which request to debug. The editor is pointed to a local file only if its text equals that of the policy's file.
+--- Otherwise the editor gets the text from the adapter.
 local core = require "usher.house"
 local native = require "console.debugger.native"
 local text = require "console.debugger.text"
@@ -106,7 +106,7 @@ local function source_of(adapter, file)
 end
 
 --- Returns the name of the traced file that an editor's `Source` refers to, or nil. Files are compared by content. If
---- several have that content, one with a matching name is preferred.
+--- several files have the same content, a file whose name also matches is preferred.
 local function file_of(adapter, source)
     local files = adapter.session:files()
     if (source.sourceReference or 0) > 0 then return files[source.sourceReference] end
@@ -171,7 +171,8 @@ end
 
 local STOP_REASONS = { step = "step", breakpoint = "breakpoint", decision = "exception", entry = "entry" }
 
---- Moves through the request, and queues the events that say what it printed and where it stopped.
+--- Performs a stepping command such as "next", and queues the editor events that report what the debugged request
+--- printed and where it stopped.
 local function move(adapter, motion)
     local session = adapter.session
     local from = math.max(session.position, 1)
@@ -196,7 +197,8 @@ for command, motion in pairs { stepIn = "step", next = "next", stepOut = "finish
     end
 end
 
---- Starts the request. It stops at the first line unless `stopOnEntry` is false or there are breakpoints.
+--- Starts stepping through the debugged request. It stops at the first line if `stopOnEntry` is true, or if that option
+--- is omitted and there are no breakpoints.
 function handlers.configurationDone(adapter)
     local session, on_entry = adapter.session, adapter.launch.stopOnEntry
     if on_entry == nil then on_entry = not session.breakpoints[1] end
@@ -264,7 +266,7 @@ end
 
 local WITHOUT_SESSION = { initialize = true, threads = true, disconnect = true }
 
---- Runs the handler of a request other than a first `launch`.
+--- Runs the handler for an editor's request and returns the response's body. `serve` handles the first `launch` itself.
 local function handle(adapter, request)
     local handler = handlers[request.command]
     if not handler then text.fail("BADARG", ("the request '%s' is not supported here"):format(request.command)) end

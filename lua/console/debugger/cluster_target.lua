@@ -9,7 +9,7 @@ local M = {}
 local LISTED_MAX = 10
 local LIST_HINT = "`usher policy requests` lists the requests in the replay window"
 
---- Lists the IDs and commands of some requests in one line.
+--- Formats the IDs and command names of up to LISTED_MAX requests as one line.
 ---@param requests RecordedRequest[]
 local function list_of(requests)
     local parts = {}

@@ -40,8 +40,8 @@ local OPTIONS = {
 
 local function is_request_id(word) return word:find "^%d+%.r?%d+$" or word:find "^%d+$" and #word ~= 13 end
 
---- Returns true if an argument is the path of a folder or a .lua file. Other files do not count, because one may happen
---- to have the name of a command.
+--- Returns true if an argument is the path of a folder or a .lua file. Other files do not count, because an unrelated
+--- file may have the same name as a command.
 local function is_spec_path(word)
     local path = native.absolute_path(word)
     return path and (native.absolute_path(path .. "/.") or path:find "%.lua$") and true or false
@@ -79,8 +79,8 @@ local function report(problem)
     return problem.code == "BADARG" and 2 or 1
 end
 
---- Opens the request that the options name, and calls `debug_session` with it. Then it exits the process, because the
---- specs may still be running. It returns only by raising an error.
+--- Prepares the request that the options select for debugging, and calls `debug_session` with the session. It then
+--- exits the process, because the specs may still be running. It never returns, but it may raise an error.
 local function open(options, debug_session)
     local function debug_target(target)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
@@ -116,7 +116,8 @@ local function split_command(options)
     return options
 end
 
---- Opens the request that the arguments of an editor's `launch` request name.
+--- Handles an editor's `launch` message: prepares the request that `arguments.target` names, and calls `debug_session`
+--- with the session.
 local function launch(arguments, debug_session)
     if type(arguments.target) ~= "string" then
         text.fail("BADARG", "the launch configuration needs a `target` string",

@@ -9,7 +9,7 @@
 ---@field words string[] The command and its arguments.
 ---@field code? string The error code, if the request was rejected.
 ---@field orders string[] The orders that it created.
----@field rebuilt boolean The replay's state is the one that the request saw.
+---@field rebuilt boolean Whether the replay has rebuilt the state that the request originally saw.
 
 --- Iterates over recorded requests. `run` evaluates the current one and undoes its effects. It returns whether the
 --- decision is the recorded one, and then the results of `store:run` (src/policy/trial/house.h). `run_new` runs a

@@ -19,7 +19,8 @@ local function parse_time(option, value, now)
         :format(option, value))
 end
 
---- Returns whether each text occurs in the request's user, error code, arguments or new orders, ignoring case.
+--- Returns whether every search term in `texts` occurs in the request's user, error code, arguments or new orders. Case
+--- is ignored.
 ---@param request RecordedRequest
 local function mentions_all(request, texts)
     if not texts[1] then return true end

@@ -11,7 +11,7 @@ local json = core.json
 
 local M = {}
 
---- What a session debugs.
+--- The request that a session debugs, with the means to run it and its source files.
 ---@class DebugTarget
 ---@field description string[] Lines that introduce the request.
 ---@field owner any The replay or the VM in which the request runs.
@@ -28,13 +28,13 @@ local M = {}
 ---@field rule? string
 ---@field reproduced? boolean For a recorded request, whether the decision is the recorded one.
 
---- The lines that a request executed. A step is `{ file, line, depth, entered, printed }`: the position in `files`, the
---- line, the number of frames, whether a function starts with this step, and the bytes printed before it.
+--- The lines that a request executed. Each step is a list of five values: the index of its file in `files`, its line
+--- number, the stack depth, whether it is a function's first step, and the number of bytes printed before it.
 ---@class Trace
 ---@field steps [integer, integer, integer, boolean, integer][]
 ---@field files string[]
 ---@field executed integer The number of steps, including those that were not recorded.
----@field decided integer The last step before the engine searched for alternative seats, or else the last of all.
+---@field decided integer The last step before the engine searched for alternative seats, or else the final step.
 ---@field printed string
 ---@field used_random? boolean
 ---@field answer? table The answer to a `DebugQuery`.
@@ -170,7 +170,8 @@ function Session:printed(from, to)
     return printed:sub(bytes_before(from) + 1, bytes_before(to))
 end
 
---- Answers a query at a step, by default the current one. It raises the error of an expression.
+--- Evaluates a debugger query (the stack, variables or an expression) at a step, by default the current step. Raises an
+--- error if the query's expression fails.
 ---@param query DebugQuery
 ---@param position? integer
 ---@return table
@@ -240,14 +241,14 @@ local function is_not_deeper(step, from) return step[3] <= from[3] end
 --- another at the same stack depth, so the start of a new function at that depth also counts.
 local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
 
---- For each motion, its direction and the test for the step at which it ends.
+--- For each stepping command, its direction through the trace and a function that tests whether to stop at a step.
 local MOTIONS = {
     step = { 1, always }, next = { 1, is_not_deeper }, finish = { 1, has_returned }, continue = { 1, never },
     back = { -1, is_not_deeper }, reverse = { -1, never },
 }
 
---- Moves through the trace until the motion ends or a breakpoint stops it, and returns why it stopped. After a
---- breakpoint, it also returns that breakpoint and any error of its condition.
+--- Performs the stepping command `motion`, stopping early at a breakpoint, and returns why it stopped. If it stopped at
+--- a breakpoint, it also returns the breakpoint and any error from the breakpoint's condition.
 ---@param motion "step"|"next"|"finish"|"continue"|"back"|"reverse"
 ---@param also_at? integer Another step at which to stop.
 ---@return "step"|"breakpoint"|"decision"|"entry"|"end", Breakpoint?, string?

@@ -16,15 +16,15 @@ local LISTED_MAX = 10
 local store_methods = getmetatable(core.store())
 local run_command = store_methods.run
 
---- Runs one of a spec's commands under a trace, which also keeps `print` quiet. Returns whether a line of the policy
---- ran, and the packed results.
+--- Runs one of a spec's commands while tracing its lines, which also suppresses the output of `print`. Returns whether
+--- any line of the policy ran, and the command's packed results.
 local function run_traced(store, vm, ...)
     local trace <close> = native.trace(vm, false)
     local results = table.pack(run_command(store, vm, ...))
     return not trace:finish():find '^{"steps":%[%]', results
 end
 
---- Runs the specs without their usual output. `subscribe` receives busted before the first test.
+--- Runs the specs without their usual output. `subscribe` is called with the busted module before the first test.
 local function run_specs(options, subscribe)
     package.preload["usher.debugger.output"] = function()
         require "busted.languages.en" -- An output handler loads the texts of busted's own errors.
@@ -68,8 +68,9 @@ local function find_failure(options)
     return json.decode(reply)
 end
 
---- Returns the position of the test's last request that ran a line of the policy, or else of its last request.
---- To explain a failure, the test helpers repeat a request as a dry run, which is skipped here.
+--- Chooses the request to debug by default, and returns its index. That is the test's last request that ran a line of
+--- the policy, or else its last request. It skips dry runs with which the test helpers repeat a request to explain a
+--- failure.
 local function default_position(requests)
     for position = #requests, 1, -1 do
         local request, before = requests[position], requests[position - 1]

@@ -75,7 +75,7 @@ local function parse_location(prompt, location)
         "use one of " .. table.concat(matches[1] and matches or files, ", "))
 end
 
---- The commands other than motions. Each receives the prompt and the rest of the line.
+--- The debugger commands other than stepping commands. Each receives the prompt's state and the rest of the input line.
 ---@type table<string, fun(prompt: DebugPrompt, rest: string)>
 local commands = {}
 

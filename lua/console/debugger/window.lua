@@ -18,7 +18,7 @@ end
 
 --- A downloaded part of the replay window.
 ---@class ReplayWindow
----@field start integer The part has the entries after this index.
+---@field start integer The download contains the log entries after this index.
 ---@field commit integer The index of the node's last entry.
 ---@field now integer The node's time in milliseconds since 1970.
 ---@field zone? string
@@ -35,7 +35,7 @@ Window.__index = Window
 ---@param last? integer
 ---@return ReplayWindow
 function M.download(first, last)
-    -- The rejections come first, so that the log includes every entry that they saw.
+    -- Download the rejected requests first, so that the log includes every entry that was applied before them.
     local collected, rejections = M.call("policy", "download", "rejections")
     local window = M.call("policy", "download", "window", (first or 1) - 1)
     last = math.min(last or window.commit, window.commit)
