@@ -5,7 +5,8 @@
 --- that the order no longer has are ignored.
 local M = {}
 
---- Returns the key under which a place's check-in is stored. An area has one key for each ticket type.
+--- Returns the key under which the check-in for a seat or standing area is stored. A standing area has one key for each
+--- ticket type.
 ---@param place table A Place, or a table in the form that tx:reseat accepts.
 ---@return string
 function M.key(place)
@@ -13,7 +14,8 @@ function M.key(place)
     return ("%s:%s=%s"):format(place.event.id, place.area.label, place.type or "")
 end
 
---- Returns the check-ins of the order's current places. The result maps M.key to { at = ms, door = name, count = n }.
+--- Returns the check-ins for the seats and standing areas that the order currently has. The result maps each M.key to {
+--- at = ms, door = name, count = n }.
 ---@param order Order
 ---@return table<string, table>
 function M.read(tx, order)
@@ -44,14 +46,14 @@ function M.write(tx, order, admitted)
     tx:set_order_field(order, "check_ins", rows)
 end
 
--- Divides the check-in record `one` when `leaving` of the `places` places that it covers leave the order. Places that
--- were not admitted leave first. Returns the number of admitted places that stay and the number that leave.
+-- Divides the check-in record `one`, which covers `places` tickets, when `leaving` of those tickets leave the order.
+-- Tickets that were not admitted leave first. Returns how many admitted tickets stay and how many leave.
 local function divide(one, places, leaving)
     local stay = math.min(one.count, places - leaving)
     return stay, one.count - stay
 end
 
---- Returns the number of places in `seats` that have the given key.
+--- Returns the number of tickets in `seats` for the seat or standing area whose M.key is `key`.
 ---@param seats Place[]
 ---@param key string
 ---@return integer

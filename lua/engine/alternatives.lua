@@ -1,5 +1,6 @@
---- Finds alternatives to suggest in a rejection: seats anywhere in the venue if none nearby are allowed, or another
---- area in place of a full one. These searches are expensive, so a rejection runs at most one of them.
+--- Finds alternatives to suggest when a request is rejected. It looks for seats anywhere in the venue if the rules
+--- allow no nearby seats, and for another standing area if the requested one is full. These searches are expensive, so
+--- each rejection runs at most one of them.
 local M = {}
 
 local TRIES = 32 -- The maximum number of seat blocks to evaluate.
@@ -39,7 +40,8 @@ local function has_seat_rules(tx, event)
     return require("engine.plugin_runner").seat_rules
 end
 
--- Returns whether every event has at least `count` free seats, counting those that a move gives up.
+-- Returns whether every event has at least `count` free seats. The seats in `vacated`, which a move releases, count as
+-- free.
 local function enough_free_seats(events, count, vacated)
     for _, event in ipairs(events) do
         if event.counts.free + #vacated < count then return false end
@@ -56,7 +58,8 @@ local function has_accessible_seat(places)
     return false
 end
 
--- Returns a ranking that prefers blocks near `seat`, or nil if that ranking would be too expensive.
+-- Returns a `score` for tx:best that prefers blocks of seats near `seat`, or nil if sorting by distance would be too
+-- expensive.
 local function score_near(tx, events, seat)
     for _, event in ipairs(events) do
         if event.counts.free > NEAREST_MAX or has_seat_rules(tx, event) then return nil end
@@ -73,8 +76,9 @@ local function count_wheelchair_spaces(places)
     return count
 end
 
---- Returns free blocks near the requested seats, as tx:near does. If the request has wheelchair spaces, every block has
---- as many, at the same positions in the list. They are rare, so they are then sought everywhere and in any category.
+--- Returns blocks of free seats near the requested seats, as tx:near does. If the request includes wheelchair spaces,
+--- every block has the same number of them, at the same list positions. Wheelchair spaces are rare, so such a search
+--- covers the whole venue and all categories.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats of one event.
 ---@param options NearOptions It is modified.
@@ -92,12 +96,12 @@ function M.near(tx, wanted, options)
     return blocks
 end
 
---- Finds as many adjacent free seats as were requested, in any category. With several events, it finds the same seats
---- at each. Returns nil if there are none, or if they would lack a requested wheelchair space. The caller must still
---- evaluate the whole request with these seats.
+--- Searches the whole venue for as many adjacent free seats as were requested, in any category. With several events, it
+--- finds the same seats at each event. Returns nil if there are no such seats, or if they lack a requested wheelchair
+--- space. The caller must still evaluate the whole request with these seats.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats.
----@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } It gives up `leaves`.
+---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } A move releases `leaves`.
 ---@return Seat[]|nil
 function M.find(tx, wanted, request)
     local events, index, count = by_event(wanted)
@@ -121,8 +125,8 @@ end
 
 -- ---- Areas ---------------------------------------------------------------------
 
--- Returns the area that caused the rejection, and the number of places requested in it. That is the area named by
--- `label`, or else the first area with too few free places.
+-- Returns the standing area that caused a rejection, and the number of tickets requested in it. `gains` lists what the
+-- request adds to the order. The area is the one named by `label`, or else the first one with too few free places.
 local function rejected_area(gains, label)
     local sums, areas, named = {}, {}, nil
     for _, place in ipairs(gains) do
@@ -139,7 +143,8 @@ local function rejected_area(gains, label)
     return named, named and sums[named]
 end
 
--- Returns all places that the order would have if its new places in `area` were in `other`, in the form for tx:judge.
+-- Returns the order's seats and standing tickets as they would be if the request used the area `other` instead of
+-- `area`. The result has the form that tx:judge accepts.
 local function places_with_other_area(request, area, other)
     local out, gained = {}, {}
     for _, place in ipairs(request.gains) do
@@ -169,14 +174,15 @@ local function areas_of(request)
     return set
 end
 
---- Evaluates the request with `seats` in place of its own, without changing anything, and returns the results of
---- tx:judge. If `rules` is false, it skips the rules and only computes the price.
+--- Evaluates the request as if the order had `seats`, and returns the results of tx:judge. It changes nothing. If
+--- `rules` is false, it skips the rules and only computes the price.
 local function judge(tx, request, seats, rules)
     return tx:judge { verb = request.verb, customer = request.customer, seats = seats, order = request.order,
         hold = request.hold, metadata = request.metadata, price = true, rules = rules }
 end
 
--- Formats the request's new places as command arguments, with `other` in place of `area`.
+-- Formats the seats and standing tickets that the request adds as command arguments, replacing the area `area` with
+-- `other`.
 local function arguments_with_area(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do
@@ -199,9 +205,9 @@ end
 ---@field metadata? string
 ---@field home? Event The event whose places need no "EVENT:" prefix.
 
---- Suggests another area in place of the rejected one. Returns the new places as command arguments, or nil. It prefers
---- an area with the same category and price, then the same category, and then any area, each time the closest in chart
---- order. The rules and the price function have accepted the suggestion.
+--- Suggests another standing area to replace the rejected one. Returns the suggestion as command arguments, or nil. It
+--- prefers an area with the same category and price, then one with the same category, and then any area. Among equals,
+--- it picks the closest in chart order. The rules and the price function accept the suggestion.
 ---@param tx Tx
 ---@param request AreaRequest
 ---@param label string|nil The name of the area that the rejection refers to.

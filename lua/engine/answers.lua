@@ -12,11 +12,12 @@ local function reject(text, ...)
     deny { code = "BADARG", message = "answers: " .. text:format(...), hint = "`questions EVENT` lists the questions" }
 end
 
--- Returns the event of a place, which may also be a seat, or a table as tx:take accepts it.
+-- Returns the event of a Place, of a Seat, or of a table in the form that tx:take accepts.
 local function event_of(place) return place.event or (place.seat or place.area).event end
 
---- Returns the questions that apply to some places: `order` has those of the order, and `ticket[event]` those of
---- each ticket at that event. Each is a table from names to questions.
+--- Returns the questions that apply to an order with these seats and standing areas. In the result, `order` has the
+--- per-order questions by name, and `ticket[event]` has that event's per-ticket questions by name. `any` is true if
+--- there is at least one question.
 local function questions_for(tx, places)
     local asked = { order = {}, ticket = {}, any = false }
     for _, place in ipairs(places) do
@@ -32,7 +33,7 @@ local function questions_for(tx, places)
     return asked
 end
 
--- Returns a list that has each place once for each of its tickets.
+-- Returns one element per ticket: each seat appears once, and each standing area once for each of its tickets.
 local function tickets_of(places)
     local tickets = {}
     for _, place in ipairs(places) do
@@ -47,8 +48,9 @@ local function copy(answers)
     return out
 end
 
---- Decodes the JSON answers of a request into { values, members, tickets }. `values` omits the members that are null,
---- and `members` keeps them. `tickets`, if given, has the same two fields for each ticket.
+--- Decodes the JSON answers of a request into { values, members, tickets }. `values` has the order's answers without
+--- nulls, and `members` has them with nulls. If the request has per-ticket answers, `tickets` lists { values, members }
+--- for each ticket.
 local function decode(text)
     helpers.object_text(text, "answers")
     local values, members = json.decode(text), require("engine.cjson").decode(text)
@@ -86,8 +88,9 @@ local function with_defaults(answers, asked)
     return answers
 end
 
---- Validates the answers in `text` for these places. Returns the answers of the order, and the list of the tickets'
---- answers if `text` has any. They include the stored answers of `order`, which may be nil.
+--- Validates the JSON answers in `text` for an order with these places, and merges them with the stored answers of
+--- `order` (which may be nil). It stores nothing. Returns the order's answers, and also the list of per-ticket answers
+--- if `text` has any.
 local function apply(tx, places, order, text)
     local asked, given = questions_for(tx, places), decode(text)
     local answers = merged(order and order.answers, given, asked.order, "the order")
@@ -119,7 +122,8 @@ function M.save(tx, order, text)
     return json.encode { order.answers or false, order.ticket_answers or false } ~= before
 end
 
---- Changes the answers of an order. A hold is then evaluated by the rules and priced again.
+--- Changes the answers of an order, and returns the order. If it is a hold and an answer has changed, the rules
+--- evaluate the hold again and it is repriced.
 ---@param tx Tx
 ---@param order Order
 ---@param text string The answers, as JSON text.
@@ -158,7 +162,7 @@ end
 --- Stores the request's answers in a new order, before any hook runs. The engine calls this.
 ---@param tx Tx
 ---@param order Order
----@param text string The request's answers, or "". Without questions, they are some other argument of a user's command.
+---@param text string The request's JSON answers, or "". Without questions, it is an unrelated argument and is ignored.
 ---@param guest_books boolean Whether the command completes a sale for a guest.
 function M.on_take(tx, order, text, guest_books)
     if text ~= "" and questions_for(tx, order.seats).any then M.save(tx, order, text) end
@@ -167,13 +171,14 @@ end
 
 -- ---- What rules and prices see ---------------------------------------------------------------
 
--- Returns the decoded answers of the request `ask` if it creates an order or books an expired hold, and nil otherwise.
+-- Returns the decoded answers that were sent with the booking request `ask`, or nil. They count only if `asked` has
+-- questions, and the request creates an order or books an expired hold.
 local function given_for(ask, asked)
     local text = asked.any and (not ask.order or ask.order.status == "expired") and ask.given_answers
     return text and decode(text) or nil
 end
 
---- Returns the answers to the order's questions as they will be after the request, with defaults.
+--- Returns the answers to the per-order questions as they will be after the booking request `ask`, including defaults.
 ---@param tx Tx
 ---@param ask Ask
 ---@return table<string, any>
@@ -210,8 +215,8 @@ local function stored_for(order, tickets)
     return out
 end
 
---- Returns a table that maps the key of each place to the list of its tickets' answers, as they will be after the
---- request and with defaults.
+--- Returns the per-ticket answers as they will be after the booking request `ask`, including defaults. The result maps
+--- the M.key_of of each seat or standing area to a list with the answers of each of its tickets.
 ---@param tx Tx
 ---@param ask Ask
 ---@return table<string, table[]>

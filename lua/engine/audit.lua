@@ -15,7 +15,7 @@ local TEXT_CHARACTERS_MAX, ITEMS_MAX, DEPTH_MAX, DETAILS_BYTES_MAX = 200, 100, 2
 --- The kinds of entry.
 M.KINDS = { "production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin" }
 
---- The number of entries that are kept of each kind. Recording one more deletes the oldest.
+--- The number of audit entries that are kept of each kind. Recording one more deletes the oldest entry of that kind.
 M.ENTRIES_MAX = 50000
 
 local IS_KIND = {}
@@ -30,7 +30,7 @@ for _, kind in ipairs(M.KINDS) do IS_KIND[kind] = true end
 ---@field subject string The ID or name of what was changed.
 ---@field details? table
 
---- Returns a copy of `value` with long texts and lists cut short, so that an entry stays small whatever it describes.
+--- Returns a copy of `value` with long texts and lists truncated, so that an audit entry always stays small.
 local function shortened(value, depth)
     if type(value) == "string" then
         local cut = utf8.len(value) and utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
@@ -62,7 +62,8 @@ local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX -
 ---@return boolean
 function M.is_cursor(text) return #text == #position_of(0, 0) and not text:find "%D" end
 
---- Records a change by the current user. Below feature level 3, it does nothing.
+--- Adds an audit entry for a change that the current user has made. It does nothing if the cluster's feature level is
+--- below 3.
 ---@param tx Tx
 ---@param kind string One of KINDS.
 ---@param action string A past participle, such as "created", "changed" or "removed".

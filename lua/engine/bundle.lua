@@ -7,13 +7,14 @@ local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
 
---- Globals of other Lua versions and runtimes. A library reads them as nil.
+--- Globals of other Lua versions and runtimes. A bundled library that tests for one gets nil instead of an error.
 local ABSENT = {}
 for name in ("bit bit32 getfenv jit loadstring module newproxy ngx setfenv unpack"):gmatch "%S+" do
     ABSENT[name] = true
 end
 
---- Standard libraries and functions that the sandbox leaves out. A library may name them, but not call them.
+--- Standard libraries and functions that the sandbox omits. A bundled library may refer to them, but calling them
+--- raises an error.
 local MISSING_LIBRARIES = { coroutine = true, debug = true, io = true, os = true }
 local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "warn" }
 
@@ -46,7 +47,8 @@ local function copy_of(t)
     return out
 end
 
---- Returns the environment of a bundle's modules.
+--- Returns the table of globals for the files of a policy or plugin other than its main file. It includes placeholders
+--- for the standard functions that the sandbox omits.
 local function module_environment(globals, chunks, loaded, try_require)
     local own, lock = copy_of(globals), chunks.lock
     for name in next, MISSING_LIBRARIES do
@@ -121,7 +123,7 @@ function M.run(options, main)
         loading[name] = true
         local ok, result = load_module(name)
         loading[name] = nil
-        -- A missing module is the mistake of the line that requires it. Other errors have their own location.
+        -- Report a missing module at the line that requires it. Other errors already include their location.
         if not ok then return false, result, type(result) == "string" and result:find "^module '" end
         if result ~= nil then loaded[name] = result elseif loaded[name] == nil then loaded[name] = true end
         return true, loaded[name]

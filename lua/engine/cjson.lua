@@ -1,7 +1,7 @@
 --- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library, which counts time and
 --- memory and gives the same text on every node. docs/guides/scripts.md lists the differences from lua-cjson.
 
---- Both functions have a second parameter, which only this module uses.
+--- The sandbox's `encode` and `decode` have a second parameter, which only this module uses.
 ---@type { encode: (fun(value: any, settings: table): string), decode: function, [string]: any }
 local json = json
 
@@ -28,7 +28,7 @@ local function switch(third_choice)
     end
 end
 
---- For each configuration function, the field and the reader of each argument.
+--- For each cjson configuration function, a list with each argument's field in the settings and its validator.
 local SETTERS = {
     encode_sparse_array = { { "convert", switch() }, { "ratio", integer(0, INT_MAX) },
         { "safe", integer(0, INT_MAX) } },
@@ -40,8 +40,9 @@ local SETTERS = {
     decode_invalid_numbers = { { "decode_invalid", switch() } },
 }
 
---- The encoder in src/sandbox/lua_json.c reads this table. Two defaults are more lenient than lua-cjson's until the
---- user sets them: `slack` allows more holes in an array, and without `precision` floats lose no digits.
+--- Returns the settings of a new cjson instance, which the encoder in src/sandbox/lua_json.c reads. Two defaults are
+--- more lenient than lua-cjson's until the user changes them: `slack` allows more holes in an array, and an unset
+--- `precision` keeps all digits of floats.
 local function default_settings()
     return { dialect = "cjson", convert = "off", ratio = 2, safe = 10, slack = 64, encode_depth = 1000,
         decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }
@@ -85,7 +86,7 @@ local function is_deeper_than(value, depth)
     return false
 end
 
--- The decoder already rejects deeper texts (JSON_DEPTH_MAX).
+-- The decoder itself rejects JSON that is nested more deeply than this (JSON_DEPTH_MAX).
 local DECODER_DEPTH_MAX = 64
 
 ---@return table cjson

@@ -27,12 +27,14 @@ function M.normalize(text)
     return first and folded:match("^.*%S", first):upper() or ""
 end
 
---- Returns the end of a code, which identifies it on a bill without revealing it. It is empty for a short code.
+--- Returns the last four characters of a voucher or gift card code, which identify it on a bill without revealing it.
+--- Returns "" if the code has fewer than eight characters.
 ---@param name string
 ---@return string
 function M.last_characters(name) return utf8.len(name) >= 8 and name:sub(utf8.offset(name, -4)) or "" end
 
---- Returns whether the request `ask` includes this code, ignoring case, accents and surrounding spaces.
+--- Returns whether the buyer has entered this code with the booking request `ask`. The comparison ignores case, accents
+--- and surrounding spaces.
 ---@param ask Ask
 ---@param code string
 ---@return boolean
@@ -86,7 +88,7 @@ local FIELDS = {
     text = { function(v) return is_text(v, TEXT_BYTES_MAX) end, ("a text of 1 to %d bytes"):format(TEXT_BYTES_MAX) },
 }
 
---- The fields that each kind of code does not have.
+--- For each kind of code, the fields that its definition must not have.
 local NOT_FOR = {
     voucher = {},
     pass = { "amount", "percent", "currency" },
@@ -163,13 +165,13 @@ end
 
 local function counter_key(name, event) return USED .. name .. (event and "\1" .. event or "") end
 
---- Returns the uses of a code, or the amount spent from a gift card.
+--- Returns how often a code has been used or, for a gift card, the amount that has been spent.
 ---@param name string
 ---@param event? string Count only the tickets for this event.
 ---@return integer
 function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 end
 
---- Adds `change`, which may be negative, to what M.used returns.
+--- Adds `change`, which may be negative, to a code's use counter or to a gift card's spent amount (see M.used).
 ---@param name string
 ---@param change integer
 ---@param event? string
@@ -238,7 +240,8 @@ function M.set(tx, text, spec)
     return (assert(M.describe(tx, name)))
 end
 
---- Deletes a stored code. Its counters stay, because orders may still use it. Returns whether it existed.
+--- Deletes a stored code, and returns whether it existed. Its use counters are kept, because orders may still use the
+--- code.
 ---@param text string The code as it was typed.
 ---@return boolean
 function M.remove(tx, text)

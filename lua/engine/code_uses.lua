@@ -25,7 +25,7 @@ local RULE_NAME = "codes"
 ---@field text? string The name of the discount.
 ---@field amount? integer The discount. After a split, it is this order's share of a discount per order.
 ---@field percent? number The discount as a percentage.
----@field purchase? string For a use per order, the ID of the order that began it. The parts of a split share the use.
+---@field purchase? string For a per-order code, the ID of the order that first used it. Split orders share this use.
 ---@field tickets? table<string, integer> For uses per ticket, the number of tickets at each event.
 
 local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
@@ -59,15 +59,15 @@ end
 --- table for each one.
 local current = { user = nil, used = {} }
 
--- Returns whether the current request has used up the code for another order. The code then has no effect on this one,
--- so that a customer can confirm several holds with one voucher.
+-- Returns whether the current request has already used up a code on another order. The code is then ignored for further
+-- orders instead of rejected, so that a customer can confirm several holds with one voucher.
 local function is_spent_by_request(tx, name, code)
     return current.used[name] and current.user == tx.user and code.kind ~= "access"
         and code_data.describe(tx, name).left == 0
 end
 
--- Returns the text of a code's discount line on the bill. It gets a number if one of the order's `uses` has the same
--- text.
+-- Returns the text of a code's discount line on the bill. A number is appended if another code of the order (in `uses`)
+-- has the same text.
 local function discount_text(uses, name, code)
     local ending = code_data.last_characters(name)
     local text = code.text or code.kind == "voucher" and "Voucher " .. name or ending == "" and "Pass"
@@ -78,7 +78,8 @@ local function discount_text(uses, name, code)
     return text
 end
 
---- Returns the record of a code that an order begins to use, in addition to its `uses`.
+--- Returns a CodeUse for a code that is being added to an order, without storing it. `uses` lists the order's other
+--- codes.
 ---@param uses CodeUse[]
 ---@param name string The code in its normal form.
 ---@param code CodeSpec
@@ -131,7 +132,7 @@ local function customer_uses(tx, request, use)
     return count
 end
 
--- Returns why the code is not valid for these places, or nil.
+-- Returns an error message if the code is not valid for the events or the currency of these tickets, and nil otherwise.
 local function event_problem(tx, name, code, places)
     local currency, allowed = code_data.currency(tx, name, code), {}
     for _, id in ipairs(code.events or {}) do allowed[id] = true end
@@ -145,7 +146,8 @@ local function event_problem(tx, name, code, places)
     end
 end
 
--- Returns why the code cannot be used for `more` additional orders or tickets, or nil.
+-- Returns an error message if `more` additional uses would exceed the code's total limit, or if `tickets` would exceed
+-- its limit per event. Otherwise returns nil. `tickets` maps each event ID to the order's number of tickets.
 local function count_problem(tx, use, code, more, tickets)
     local left = code_data.describe(tx, use.code).left
     if left == 0 and more > 0 then
@@ -210,9 +212,10 @@ local RULE = policy.rule {
 
 -- ---- Discounts --------------------------------------------------------------------
 
---- Returns the discounts of these codes as charges. Percentages come first, so that they apply only to the tickets.
+--- Returns the discounts of an order's codes as negative charges. Percentages come first, so that they apply only to
+--- the ticket prices.
 ---@param uses CodeUse[]
----@param is_first boolean If an order's events are charged separately, only the first gets the discounts per order.
+---@param is_first boolean False omits the fixed per-order discounts, which only the order's first event gets.
 ---@return Charge[]
 function M.discounts(uses, is_first)
     local list, percentages = {}, 0
@@ -227,8 +230,8 @@ function M.discounts(uses, is_first)
     return list
 end
 
--- Returns a charges function that puts the discounts before the policy's own charges, so that taxes apply to the
--- reduced price.
+-- Returns a `charges` function that lists the codes' discounts before the policy's charges `own`, so that taxes apply
+-- to the reduced price.
 local function with_discounts(own)
     local fixed = {}
     for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
@@ -255,7 +258,7 @@ end
 -- ---- Counting ---------------------------------------------------------------------
 
 -- Adds `change` (1 or -1) to the number of orders that share one use of a code after a split. The use counts toward the
--- code's limit while any of them is held or booked. `begins` is true for the first order of a new use.
+-- code's limit while any of those orders is held or booked. `begins` is true when the use is first recorded.
 local function add_part(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
     local parts = (tx:get(key) or begins and 0 or 1) + change
@@ -290,8 +293,8 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
--- Subtracts an ended order from the counters of its codes, so that they can be used again, and deletes its list of
--- codes.
+-- Removes a released, cancelled or expired order from the use counters of its codes, so that the codes can be used
+-- again. It also deletes the order's list of codes.
 local function end_uses(tx, order)
     local uses = tx:get(USES .. order.id)
     if not uses then return end
@@ -310,8 +313,8 @@ local function filter(list, keep)
     return out
 end
 
--- Rejects the request if the order exceeds a limit of one of its codes. `new` is the set of codes that it did not use
--- before, and `given` is true if it has just been transferred to another customer.
+-- Rejects the request if the order exceeds a limit of one of its codes. `new` is the set of codes that the order did
+-- not use before. `given` is true if the order has just been transferred to another customer.
 local function enforce(tx, order, uses, new, given)
     local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
         uses, new)
@@ -344,7 +347,7 @@ local function update(tx, order)
     if not is_live(order) then return end
     local uses, new = planned_uses(tx, order)
     if #uses == 0 then return end
-    -- A discount that saves nothing, for example on free tickets, is not used up.
+    -- A new discount code is not consumed if it saves nothing, for example on free tickets.
     uses = filter(uses, function(use) return not (new[use.code] and use.text) or discount_of(order, use) > 0 end)
     enforce(tx, order, uses, new)
     uses = filter(uses, function(use)
@@ -382,7 +385,8 @@ local function split(tx, order, _, part)
     save(tx, part, shared)
 end
 
--- Checks the new customer's limits, and keeps the previous customer's gift cards from paying any more.
+-- Handles the transfer of an order to another customer. It checks the new customer against the codes' limits, and
+-- detaches the previous customer's gift cards so that they make no further payments.
 local function give(tx, order)
     local uses = filter(uses_of(tx, order), is_not_card)
     enforce(tx, order, uses, {}, true)
@@ -402,7 +406,7 @@ local HOOKS = {
 
 local function prepended(first, list) return table.move(list, 1, #list, 2, { first }) end
 
--- Returns a ruleset's hooks with this module's hooks running before them.
+-- Returns a ruleset's hooks `own`, combined with this module's hooks. This module's hook runs first.
 local function with_hooks(own)
     local out = {}
     for name, hook in pairs(own) do out[name] = hook end
@@ -416,8 +420,8 @@ local function with_hooks(own)
     return out
 end
 
---- Adds the rule, the discounts and the hooks for codes to a validated policy and to each of its rulesets. Without the
---- key `codes`, it adds them only to the ruleset for productions.
+--- Enables voucher and other codes in a validated policy and in each of its rulesets, by adding the codes' rule,
+--- discounts and hooks. If the policy has no key `codes`, only the ruleset for productions is changed.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
 ---@param specs any The value of the policy's key `codes`.
 ---@return string|nil problem An error message if that value is invalid.

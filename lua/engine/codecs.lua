@@ -10,7 +10,7 @@
 --- Returns the edit distance, ignoring ASCII case. Swapping two adjacent bytes counts as one edit. The result is 64 if
 --- either text is longer than 63 bytes.
 ---@field distance fun(a: string, b: string): integer
---- Converts a text file to UTF-8 without a byte order mark. Returns nothing if it is in a legacy code page.
+--- Converts a text file to UTF-8 without a byte order mark. Returns nothing if the file uses a legacy code page.
 ---@field text fun(bytes: string): string?
 --- The functions behind usher.crypto (src/sandbox/lua_crypto.c).
 ---@field crypto table<string, function>

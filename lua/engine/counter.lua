@@ -38,7 +38,8 @@ function M.contact_of(req, stored)
     return next(details) and details or nil
 end
 
---- Rejects the request if staff have quoted a different amount than is due. Nothing is checked without a quote.
+--- Rejects the request if the amount that staff quoted to the customer differs from the amount due. It does nothing if
+--- `quoted` is nil.
 ---@param quoted integer|nil In minor units, like `due`.
 ---@param due integer
 ---@param order Order
@@ -61,8 +62,8 @@ function M.unblock(tx, places)
     if #blocked > 0 then tx:unblock(blocked) end
 end
 
---- Records the payment or refund of the price difference after an order has changed. A balance or a refund that was
---- open before the change stays open.
+--- Records the payment or refund of the price difference after a booking has changed. Amounts that were already unpaid
+--- or unrefunded before the change remain outstanding.
 ---@param tx Tx
 ---@param order Order
 ---@param before { balance: integer, refund_owed: integer } The order's amounts before the change.

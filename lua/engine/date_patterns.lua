@@ -15,8 +15,8 @@ end
 --- Returns the first 40 characters of a user's text, to quote in an error message.
 local function excerpt(text) return text:sub(1, (utf8.len(text) and utf8.offset(text, 41) or 41) - 1) end
 
---- Converts a date with a time of day to milliseconds since 1970. A time that occurs twice when the clocks go back
---- means its first occurrence, and one that the clocks skip is rejected.
+--- Converts a date with a time of day to milliseconds since 1970. If the time occurs twice because the clocks go back,
+--- the first occurrence is used. A time that the clocks skip is rejected.
 ---@param what string The argument's name, for error messages.
 ---@param text string A local time in `zone`, or a time with its own offset or zone.
 ---@param zone string
@@ -43,7 +43,7 @@ function M.day(what, text)
     return seconds // 86400
 end
 
---- Returns the items of an option that may be repeated and may have several values, separated by commas.
+--- Returns all values of a repeatable option as one list. Each occurrence may have several comma-separated values.
 local function items_of(values)
     local items = {}
     for item in table.concat(values or {}, ","):gmatch "[^,%s]+" do items[#items + 1] = item end

@@ -29,7 +29,7 @@ local function seconds_of(date)
     return calendar.days(year, month, day) * 86400 + hour * 3600 + minute * 60 + second, false
 end
 
---- Creates the two conversion functions.
+--- Returns two functions: one converts a local date to milliseconds since 1970, and the other converts back.
 ---@param options { now?: (fun(): integer), time?: string, date?: string, depth?: integer }
 --- `now` supplies the default timestamp. `time` and `date` are the functions' names in error messages. `depth` is the
 --- number of wrapper functions between them and the user's code, so that errors report the user's line.
@@ -38,7 +38,8 @@ end
 function M.new(options)
     local author = 2 + (options.depth or 0)
 
-    -- Returns the zone if it exists, and nil for UTC. Otherwise it raises an error at `level`.
+    -- Validates a time zone name and returns it, or returns nil for UTC. An unknown zone raises an error at stack
+    -- `level`.
     local function zone_named(name, level)
         if name == nil or name == "UTC" then return nil end
         local known, message = time_zone.check(tostring(name))

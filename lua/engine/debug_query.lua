@@ -8,12 +8,13 @@ local M = {}
 local SUMMARY_BYTES = 80
 local MEMBERS_MAX = 1000
 
---- A query without `frame` returns the stack. Any other returns a `DebugValue`, or `{ error = message }`.
+--- A debugger query. Without `frame`, its result is the stack. With `frame`, its result is a `DebugValue` or `{ error =
+--- message }`.
 ---@class DebugQuery
 ---@field frame? integer The frame's position in the stack, where 1 is the innermost.
 ---@field scope? "locals"|"upvalues" The variables to list, unless there is an expression.
 ---@field expression? string Lua code to evaluate with the frame's variables.
----@field path? integer[] The positions of nested members, to list one of those instead.
+---@field path? integer[] Lists a nested value's members. Each integer selects a member one level deeper.
 ---@field text? boolean Also return the expression's complete value as text.
 
 ---@class DebugValue
@@ -99,7 +100,8 @@ local function evaluate(frame, expression, chunks)
     return chunks.compile("return " .. expression, "expression", environment)()
 end
 
---- Returns the answer to a query about one frame. It raises the errors of an expression.
+--- Evaluates a debugger query about one stack frame, and returns the result. Raises an error if the query's expression
+--- fails.
 ---@param query DebugQuery
 ---@return DebugValue
 local function inspect_frame(query, frame, field_names, chunks)

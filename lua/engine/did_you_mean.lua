@@ -29,7 +29,7 @@ end
 function M.nearest(word, names)
     local best, least, short = nil, #word // 3 + 2, nil
     if #word > 63 then return nil end -- The cost of a comparison grows with the length of both words.
-    -- This is required late, so that plain Lua needs the C library only when there is a suggestion to make.
+    -- The module is loaded only here, so that plain Lua needs the C library only when there is a suggestion to make.
     local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
         local d = distance(word, name)

@@ -61,8 +61,8 @@ function M.tickets(tx, event, for_staff)
     return out
 end
 
---- Returns an event's charges. If the policy computes them in a function, they are those of the first standard ticket
---- that it sells.
+--- Returns an event's fees and taxes. If the policy computes them with a function, the result is the charges for one
+--- standard ticket in the first category that the policy sells.
 ---@param tx Tx
 ---@param event Event
 ---@return Charge[]

@@ -27,9 +27,9 @@ function M.pay(tx, order, name, card)
     return true
 end
 
---- The hook `refund`, which acts only on refunds of a gift card's payment. A refund that is owed is made immediately,
---- and a refund with the method "gift-card" is credited to the card. Staff can still pay such a refund out with another
---- method.
+--- Implements the `refund` hook for gift cards, and ignores refunds of other payments. If the ledger entry says that a
+--- refund is owed, it makes the refund immediately. If the entry is a refund with the method "gift-card", it credits
+--- the card. A refund that staff pay out by another method is not credited.
 ---@param order Order
 ---@param entry table The ledger entry.
 function M.refund(tx, order, entry)

@@ -50,8 +50,8 @@ local function check_order(declaration, order, customer)
     end
 end
 
--- Rejects a request for new seats if the online sale of one of its events has ended. Booking an expired hold counts as
--- such a request.
+-- Rejects a guest's request for new seats if the online sale of any requested event has ended. Booking an expired hold
+-- also counts as a request for new seats.
 local function check_events(tx, req, command, order)
     local function check_places(places)
         for _, place in ipairs(places) do sale_dates.check_guest(tx, place.event) end
@@ -87,7 +87,7 @@ end
 
 local FIELD_TYPES = { int = "number", money = "amount", bool = "checkbox" }
 
--- Returns the values that a guest chooses from for an argument, or nil if the guest types it.
+-- Returns the values that a form offers for a command's argument, or nil if the guest types the value.
 local function choices_for(definition, event, order)
     if definition.type == "category" then return event:categories() end
     if definition.type ~= "seat" or not order then return definition.choices end
@@ -113,7 +113,8 @@ local function field_for(definition, label, event, order)
     return field
 end
 
--- Returns the form for one command. The page supplies the order and the first event argument, and the guest the others.
+-- Returns the shop's form for one guest command. The page fills in the order argument and the first event argument. The
+-- other allowed arguments become fields for the guest.
 local function form_for(tx, declaration, definition, event, order)
     local form, allowed = declaration.form, {}
     local details = form.details and form.details(tx, event, order) or {}

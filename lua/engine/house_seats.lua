@@ -1,7 +1,7 @@
 --- House seats are blocked seats that go on sale automatically a set time before their event starts.
 ---
---- The internal key `house/EVENT` maps the label of each house seat to that time in milliseconds. It is relative, so
---- the release follows an event whose start changes. A seat stops being a house seat when someone unblocks it.
+--- The internal key `house/EVENT` maps the label of each house seat to that lead time in milliseconds. The time is
+--- relative, so the release moves if the event is rescheduled. A seat stops being a house seat when it is unblocked.
 local M = {}
 
 local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
@@ -12,7 +12,8 @@ local USED_MAX = 50 -- The share of the transaction's budget, in percent, after 
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
 
---- Returns an event's house seats: for each label, how many milliseconds before the start the seat is released.
+--- Returns an event's house seats (blocked seats that go on sale shortly before the start). The result maps each label
+--- to the number of milliseconds before the start at which the seat is released.
 ---@param tx Tx
 ---@param event Event
 ---@return table<string, integer>
@@ -79,7 +80,8 @@ local function release_key(tx, key)
     end
 end
 
---- Releases the house seats whose time has come. The leader calls this once a minute.
+--- Puts on sale the house seats (seats blocked until shortly before their event) whose release time has come. The
+--- leader calls this once a minute.
 ---@param tx Tx
 function M.release_due(tx)
     local released, keys = 0, {}

@@ -2,7 +2,7 @@
 --- tables with holes or mixed keys. It runs in the policy VM and in the script VM, whose `pairs` sorts keys.
 local LINE_WIDTH = 72 -- A table that fits in this many columns stays on one line.
 local DEPTH_MAX = 20
-local VALUES_MAX = 10000 -- Tables can share subtables, so a small value can describe an endless text.
+local VALUES_MAX = 10000 -- Limits the output, which can grow exponentially if tables share subtables.
 
 local RESERVED = {}
 for word in ([[and break do else elseif end false for function goto if in local nil not or repeat return then true

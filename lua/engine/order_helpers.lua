@@ -61,8 +61,8 @@ function M.check_deadline(tx, until_ms)
     end
 end
 
---- The module engine.productions. Commands reach it through this module, because a copy of a command must also load on
---- older nodes, where this field is nil.
+--- The module engine.productions. Commands use this field instead of `require`, so that a policy's copy of a command
+--- also loads on older nodes that lack the module. The field is nil on those nodes.
 M.productions = require "engine.productions"
 
 --- The option --override, for a command whose function is wrapped with M.overridable.
@@ -128,18 +128,21 @@ function M.metadata_of(order, req)
     return req.merge and M.merge_text(order.metadata, M.object_text(req.merge, "merge")) or req.metadata
 end
 
---- Returns a key that identifies a place within an order: the event, the label, and for an area the ticket type.
+--- Returns a key that identifies a seat or standing area within an order. It consists of the event, the label and, for
+--- an area, the ticket type.
 local function key_of(place)
     return place.event.id .. ":" .. place.label .. (place.seat and "" or "=" .. (place.type or ""))
 end
 
---- Copies an order's place into the table form that transaction methods accept, optionally with another count.
+--- Copies one seat or standing area of an order into the table form that `tx` methods accept. `count` optionally
+--- replaces its number of tickets.
 local function spec_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type,
         count = count or place.count, data = place.data }
 end
 
---- Returns the order's places without those in `given`. Rejects the request if the order lacks one of them.
+--- Returns the order's seats and standing tickets without those in `given`. It does not change the order. Rejects the
+--- request if the order lacks any of `given`.
 ---@param order Order
 ---@param given Place[]
 ---@return table[] rest The remaining places, in the form that tx:reseat accepts.
@@ -170,7 +173,7 @@ function M.without(order, given)
     return rest, found
 end
 
---- Formats places as command arguments, such as "A1 A2 FLOOR*3". Only the first 12 are listed.
+--- Formats seats and standing areas as command arguments, such as "A1 A2 FLOOR*3". Only the first 12 are listed.
 ---@param places Place[]
 ---@return string
 function M.words(places)
@@ -223,7 +226,7 @@ function M.with_types(seats, types)
     return out
 end
 
--- Returns a party's places in an area, with one entry for each ticket type.
+-- Returns the `seats` argument of tx:take for `count` tickets in a standing area, with one entry per ticket type.
 local function area_places(area, count, types)
     if not types then return { { area = area, count = count } } end
     local out, of = {}, {}
@@ -237,8 +240,9 @@ local function area_places(area, count, types)
     return out
 end
 
---- Returns a choice of places for tx:take for each area that could fit the party. This complements tx:best, which
---- considers only numbered seats. Areas with enough free places come first, followed by areas that may be overbooked.
+--- Returns one possible `seats` argument of tx:take for each standing area that could fit `count` people. This
+--- complements tx:best, which considers only numbered seats. Areas with enough free places come first, followed by
+--- areas that may be overbooked.
 ---@param event Event
 ---@param category string|nil The category, or nil for any.
 ---@param count integer
@@ -256,7 +260,7 @@ function M.areas_for(event, category, count, types)
     return free
 end
 
---- Calls tx:take with each choice of places in turn, and returns the first order that is created.
+--- Tries to create an order with each list of seats in `choices`, and returns the first order that succeeds.
 ---@param choices table[][] The values to try as `seats`.
 ---@param ask table The other arguments of tx:take.
 ---@return Order|nil

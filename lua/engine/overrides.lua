@@ -7,8 +7,8 @@ local M = {}
 
 local REASON_CHARACTERS_MAX = 200
 
---- The rules that were skipped for the request that has an override. `tx.user` identifies that request, because it is a
---- new table for each one.
+--- The current request that has --override, and the rules that were skipped for it. `tx.user` identifies the request,
+--- because it is a new table for each request.
 local current = { user = nil, rules = {} }
 
 --- Returns true if the current request has --override and may ignore a rule that rejected it, and notes the rule for

@@ -63,8 +63,8 @@ function M.find_reference(tx, provider, reference)
     return id and M.find(tx, id)
 end
 
---- Returns up to `limit` attempts after the one with the ID `after`, oldest first.
----@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` selects a provider's open ones.
+--- Returns up to `limit` payment attempts, oldest first, starting after the attempt with the ID `after`.
+---@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` is the provider of open attempts.
 ---@param after? string
 ---@param limit? integer
 ---@return Attempt[]
@@ -105,10 +105,11 @@ function M.add(tx, attempt)
     M.save(tx, attempt)
 end
 
---- Locks an order until its last open attempt expires, or unlocks it if it has none. A hold is extended to cover the
---- lock. When the lock ends early, the hold returns to its earlier expiry time, but lasts long enough for another try.
+--- Locks an order against changes until its last open payment attempt expires, or unlocks the order if no attempt is
+--- open. A hold is extended to cover the lock. If the lock ends early, the hold gets its earlier expiry time back, but
+--- lasts long enough for the buyer to try paying again.
 ---@param order Order
----@param retry_ms? integer The time for that try, if it is not the default.
+---@param retry_ms? integer How long the buyer has to try again. The default is RETRY_MS.
 function M.update_lock(tx, order, retry_ms)
     local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
     for _, attempt in ipairs(M.list(tx, { order = order.id })) do
@@ -117,7 +118,8 @@ function M.update_lock(tx, order, retry_ms)
         end
     end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    -- The expiry time that the hold would have without the lock. If the two differ, the lock did not set it.
+    -- The expiry time that the hold would have without the lock. If the order's expiry differs from the lock's, the
+    -- lock did not set it, so it is the hold's own.
     local own_expiry = is_held and (order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at)
     local is_due = (is_held or order.status == "booked") and order.balance > 0
     tx:set_order_field(order, "payment_lock",
@@ -129,7 +131,7 @@ function M.update_lock(tx, order, retry_ms)
     end
 end
 
---- Updates the locks of all orders of an attempt.
+--- Locks or unlocks each order of a payment attempt, depending on whether the order still has an open attempt.
 ---@param attempt Attempt
 ---@param retry_ms? integer As for `update_lock`.
 function M.update_locks(tx, attempt, retry_ms)

@@ -113,7 +113,8 @@ local function read_rules(list)
     return out
 end
 
---- Returns the commands as one list. An element of `list` may be a list, because a module can return several commands.
+--- Validates a plugin's commands and returns them as one flat list. An element of `list` may itself be a list, because
+--- a module can return several commands.
 local function read_commands(list, out)
     if list.name ~= nil then fail "commands is a command, not a list of commands" end
     out = out or {}
@@ -148,8 +149,8 @@ end
 
 local function unchanged(section) return section end
 
---- The sections of `plugin{...}`. Each function gets the section's table, which is empty if the plugin omits it. It
---- returns the validated section or raises an error.
+--- The validator for each section of `plugin{...}`. A validator receives the section's table, which is empty if the
+--- plugin omits the section. It returns the validated section or raises an error.
 ---@type table<string, fun(section: table): table>
 local SECTIONS = {
     settings = settings.schema,
@@ -169,8 +170,9 @@ local SECTIONS = {
 local KEYS = { name = true, version = true, summary = true, price = true }
 for key in pairs(SECTIONS) do KEYS[key] = true end
 
---- Validates the argument of `plugin{...}` and returns the plugin's definition. It has every section. `commands` holds
---- the transaction commands, and `node_commands` those with `kind = "node"`. Raises an error if it is invalid.
+--- Validates the argument of `plugin{...}`, and raises an error if it is invalid. Returns the plugin's definition, in
+--- which every section is present. `commands` holds the transaction commands, and `node_commands` holds the commands
+--- with `kind = "node"`.
 ---@param spec table
 ---@return table definition
 function M.define(spec)

@@ -1,5 +1,5 @@
---- The `tx` methods that plugins may use. A method that is not listed here is out of their reach, so that a new method
---- is safe by default. `get`, `set`, `keys` and `settings` have their own versions in engine/plugin_runner.lua.
+--- The `tx` methods that plugins may use. Plugins cannot call a method that is not listed here, so a new method is safe
+--- by default. Plugins get separate versions of `get`, `set`, `keys` and `settings` from engine/plugin_runner.lua.
 local function set_of(names)
     local out = {}
     for name in names:gmatch "%S+" do out[name] = true end

@@ -33,7 +33,7 @@ local function file_route(files)
         if not files[path] then return { status = 404 } end
         local crypto = require "usher.crypto"
         tags[path] = tags[path] or ('"%s"'):format(crypto.hex(crypto.sha256(files[path])):sub(1, 32))
-        -- Browsers check the tag before each use, so they see an upgrade at once.
+        -- Browsers revalidate the ETag before each use, so they get a plugin's new files immediately after an upgrade.
         local headers = { ["ETag"] = tags[path], ["Cache-Control"] = "no-cache",
             ["Content-Type"] = CONTENT_TYPES[path:lower():match "%.(%w+)$"] or "application/octet-stream" }
         if (req.headers["if-none-match"] or ""):find(tags[path], 1, true) then

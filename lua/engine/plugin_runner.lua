@@ -1,8 +1,8 @@
 --- Runs the hooks, rules and transaction commands of plugins in the policy VM, beside the policy.
 ---
---- A plugin's code never receives anything that the policy or another plugin also uses. It has its own `tx`, its own
---- instances of the built-in modules, and copies of all tables. Its permissions therefore depend only on the `tx` that
---- it holds. They come from the stored manifest, which is what the operator approved.
+--- A plugin's code never receives anything that the policy or another plugin also uses. Each plugin has its own `tx`,
+--- its own instances of the built-in modules, and copies of all tables. A plugin's permissions therefore depend only on
+--- its `tx`. The permissions come from the stored manifest, which the operator has approved.
 local methods = require "engine.plugin_methods"
 local plugin = require "engine.plugin"
 
@@ -16,7 +16,7 @@ M.native = nil
 ---@type table<string, Rule[]>|nil
 M.rules = nil
 
---- Whether any of those rules has a `seat` function.
+--- Whether any rule of an enabled plugin has a `seat` function.
 M.seat_rules = false
 
 --- The questions of all enabled plugins, in the order of the plugins' names.
@@ -31,7 +31,8 @@ local DATA_PREFIX = "\1plugin-data/"
 local KEY_BYTES_MAX = 400
 local DEPTH_MAX = 16
 
---- Returns a deep copy without metatables. Each function in it is replaced by the result of `replace`, or left out.
+--- Returns a deep copy of `value` without metatables. Each function `f` in it becomes replace(f), or is omitted if
+--- `replace` is nil.
 local function copy(value, replace, depth)
     if type(value) == "function" then return replace and replace(value) or nil end
     if type(value) ~= "table" then return value end
@@ -47,7 +48,8 @@ end
 local OUTSIDE = "%s is not available in hooks, rules and transaction commands, which run inside a transaction: "
     .. "use it in a job, which tx:enqueue starts"
 
---- Returns a placeholder for a global of the script VM. plugin.lua may name it, but calling it is an error.
+--- Returns a placeholder for a global that exists only in the script VM, such as `http`. plugin.lua may refer to the
+--- placeholder, but calling it raises an error.
 local function script_global(name)
     return setmetatable({}, { __metatable = false,
         __call = function() error(OUTSIDE:format(name), 2) end,
@@ -65,7 +67,7 @@ local function load_definition(name, files)
         builtin = M.native.new_require() }
 end
 
---- Adds `get`, `set` and `keys` for the plugin's own key space to `own`.
+--- Adds `get`, `set` and `keys` to `own`, the methods of a plugin's `tx`. They reach only that plugin's keys.
 local function add_data_methods(own, name, tx)
     local prefix = DATA_PREFIX .. name .. "/"
     local function full_key(key, shortest)
@@ -86,7 +88,8 @@ end
 
 local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true, feature_level = true }
 
---- Returns the `tx` of a plugin.
+--- Creates a plugin's restricted `tx`. It has the methods that all plugins get, and those that the manifest in `record`
+--- declares.
 local function new_tx(record)
     local tx, name = M.native.tx, record.name
     local own = {}
@@ -113,8 +116,8 @@ local function new_tx(record)
     end }))
 end
 
---- Returns a deep copy of one field of the request that rules see. A place that represents a suggested seat inherits
---- that seat's fields, and so does its copy.
+--- Returns a deep copy of one field of the booking request that rules evaluate. An entry for a suggested alternative
+--- seat inherits that seat's fields through a metatable, and its copy does the same.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -123,7 +126,8 @@ local function copy_field(value)
     return seat and setmetatable(out, { __index = function(_, key) return seat[key] end }) or out
 end
 
---- Returns a view of an ask that copies each field on first use, so that a plugin cannot change what others see.
+--- Returns a proxy for the booking request `ask` that copies each field on first use. A plugin therefore cannot change
+--- the request that other rules see.
 local function view_of(ask)
     local function all_fields() return pairs(copy_field(ask)) end
     return setmetatable({}, { __metatable = false, __pairs = all_fields, __index = function(view, key)
@@ -161,7 +165,8 @@ end
 
 local PRICE_MAX = math.maxinteger // 1000000 -- The same as for a policy's price in src/policy/rules/rules.c.
 
---- Returns a plugin's `price` with a private view of its arguments, and with a check of its result.
+--- Wraps a plugin's `price` function `f`. The wrapper passes copies of the arguments, and raises an error unless the
+--- result is a valid price.
 local function prepare_price(f, guard)
     return guard("price", function(tx, ask, place, price)
         local result = f(tx, view_of(ask), copy_field(place), price)
@@ -211,7 +216,7 @@ end
 
 local records, prepared = {}, {}
 
---- Forgets the loaded plugins, and returns how many of the installed ones are enabled.
+--- Starts reloading the plugins by discarding the loaded ones. Returns the number of enabled plugins in `installed`.
 ---@param installed table[] The result of plugins_push().
 ---@return integer
 function M.begin(installed)
@@ -229,7 +234,8 @@ function M.load(i)
     prepared[i] = prepare(record, load_definition(record.name, record.files))
 end
 
---- Replaces a plugin that failed to load by one whose hooks and rules fail, so that nothing is sold without them.
+--- Replaces a plugin that failed to load with a stub whose hooks and rules always raise an error, so that no sale
+--- bypasses them.
 ---@param i integer
 ---@param message string The error of `load`.
 ---@return string name The plugin's name.
@@ -276,7 +282,8 @@ function M.finish()
     return hooks, rules, commands, chain_prices(prices)
 end
 
---- Returns a ruleset's rules for a verb, followed by those of the plugins. Call it only if `rules` is set.
+--- Returns the ruleset's rules `own`, followed by the plugins' rules for the same kind of request (`verb`). Call it
+--- only if M.rules is set.
 ---@param own Rule[]
 ---@param verb string
 ---@return Rule[]

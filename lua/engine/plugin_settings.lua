@@ -20,7 +20,8 @@ local BOOLEANS = { ["true"] = true, yes = true, on = true, ["false"] = false, no
 local function unchanged(text) return text end
 local function is_text(value) return type(value) == "string" and utf8.len(value) ~= nil end
 
---- For each type: its description in errors, how to read it from text, and which values belong to it.
+--- For each type of setting: its description in error messages, a function that parses text, and a function that
+--- validates a value.
 local TYPES = {
     string = { "text", unchanged, is_text },
     int = { "an integer", function(text) return text:find "^%-?%d+$" and tonumber(text) end,
@@ -41,7 +42,8 @@ local function contains(list, value)
     return false
 end
 
---- Returns nil if the setting may have this value. Otherwise returns the end of a sentence that says what it must be.
+--- Validates a value for a plugin's setting. Returns nil if it is valid, and otherwise the end of an error message,
+--- such as "must be at least 1".
 ---@param field table An entry of the schema.
 ---@param value any
 ---@return string|nil
@@ -97,7 +99,7 @@ function M.schema(specs)
     return schema
 end
 
---- Returns the entry of the schema with this name, or nil and an error message.
+--- Returns the definition of the setting `name` from a plugin's settings schema, or nil and an error message.
 ---@param schema table[]
 ---@param name string
 ---@return table|nil field, string|nil message
@@ -126,8 +128,8 @@ function M.assign(schema, assignment, values)
     return true
 end
 
---- Returns the settings as the plugin reads them, given the values that were set. Returns nil, an error message and
---- the setting's name if one is missing or invalid.
+--- Returns a plugin's settings with defaults filled in and durations in milliseconds. `values` has the values that an
+--- operator has set. If a setting is missing or invalid, returns nil, an error message and the setting's name.
 ---@param schema table[]
 ---@param values table<string, any>
 ---@return table<string, any>|nil settings, string|nil message, string|nil name

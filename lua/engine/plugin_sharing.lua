@@ -41,8 +41,9 @@ local function is_inside(users, line)
     return false
 end
 
---- Returns the first line that assigns to a top-level variable, or nil. The compiler finds it, because it rejects an
---- assignment to a constant. A pattern could not tell an assignment from a field in a table constructor.
+--- Returns the number of the first line that assigns to the top-level local `name`, or nil. It marks the variable
+--- <const> and reads the line from the compiler's error. A pattern match could not tell an assignment from a field in a
+--- table constructor.
 local function assigning_line(compile, lines, name)
     local changed = {}
     for i, line in ipairs(lines) do
@@ -70,7 +71,7 @@ local function changing_line(compile, lines, name, users)
     end
 end
 
---- Raises an error if the plugin shares a changing variable between the two VMs.
+--- Raises an error if a plugin modifies a variable that its functions in both the policy VM and the script VM use.
 ---@param definition table The result of engine.plugin's `load`, without a name.
 ---@param source string The text of plugin.lua.
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.

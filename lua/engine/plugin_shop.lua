@@ -30,8 +30,8 @@ local function checked(section_name, key, value)
     error(("%s.%s must be %s"):format(section_name, key, MEMBERS[key].expected), 0)
 end
 
---- Returns a `shop` section, or raises an error if it is invalid. A member can be a function of `tx` that returns its
---- value, so that it can depend on the plugin's settings.
+--- Validates a plugin's `shop` section and returns it, or raises an error. A member may be a function of `tx` that
+--- returns the member's value, so that the value can depend on the plugin's settings.
 ---@param section table
 ---@return table
 function M.read(section)

@@ -11,7 +11,7 @@ local did_you_mean = require "engine.did_you_mean"
 ---@field exempts? boolean Whether `exempt` has any role.
 
 ---@class (partial) Settings
----@field judges table<string, Rule[]> The rules for each verb.
+---@field judges table<string, Rule[]> The rules for each kind of request, such as "take".
 ---@field questions? table[] The validated questions.
 ---@field charges? table[]|function The validated charges, or the function that returns them.
 ---@field rulesets table<string, Settings>
@@ -70,8 +70,9 @@ local function check_type(what, value, wanted, level)
     end
 end
 
---- Returns nil if the table is a proper list. Otherwise returns the part of an error message that follows the table's
---- name. `ipairs` skips named keys and stops at a nil, such as a misspelled variable, which would silently drop rules.
+--- Checks that a table is a list without gaps or named keys. Returns nil if it is, and otherwise an error text to
+--- append to the table's name. Without this check, `ipairs` would silently drop the rules that have named keys or
+--- follow a nil, such as a misspelled variable.
 ---@param list table
 ---@return string|nil
 function M.list_fault(list)
@@ -275,7 +276,7 @@ local function check_commands(list, what, level)
     return list
 end
 
--- Returns a map from each verb to the list of rules that evaluate it.
+-- Returns a map from each kind of request, such as "take", to the list of rules that evaluate it.
 local function rules_by_verb(rules)
     local out = {}
     for verb in pairs(VERBS) do
@@ -356,8 +357,8 @@ local function settings(spec, base, what, level)
         if spec.hold_max then raise(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
-    -- A longer wait_ttl is capped rather than rejected, because a node whose stored policy no longer loaded would sell
-    -- without rules.
+    -- A wait_ttl above hold_max is capped rather than rejected. Rejecting it could stop a stored policy from loading,
+    -- and the node would then sell without rules.
     out.wait_ttl = math.min(duration_of(spec, "wait_ttl", base.wait_ttl, what, level + 1), out.hold_max)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
@@ -381,8 +382,9 @@ local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rul
 --- The name of the ruleset that the events of productions use. `tx:rulesets` does not list it.
 M.PRODUCTIONS_RULESET = "usher.productions"
 
---- Returns the ruleset for the events of productions. It inherits from `base` like any other, but by default its prices
---- and charges come from price lists. The rule for sale dates runs first, unless the ruleset has one with that name.
+--- Returns the ruleset for the events of productions. It inherits from `base` like other rulesets, but by default its
+--- prices and charges come from price lists. The built-in rule `sale_dates` is put first, unless the ruleset already
+--- has a rule with that name.
 local function productions_ruleset(spec, base, level)
     check_type("policy: productions", spec, "table", level + 1)
     check_keys("policy: productions", spec or {}, SETTINGS, level + 1)

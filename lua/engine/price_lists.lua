@@ -115,9 +115,9 @@ local function count_of_type(places, kind)
     return count
 end
 
---- Returns whether a booking request may include tickets of the staff-only type `kind`. A customer may keep such
---- tickets that staff have issued. A waiting-list offer does not count as a staff request, because it runs during the
---- request of another user.
+--- Returns whether the booking request `ask` may include tickets of the staff-only type `kind`. A customer may keep
+--- such tickets if staff have issued them. A waiting-list offer never counts as a staff request, even if a staff
+--- member's request triggered it.
 local function may_use_staff_type(ask, kind)
     if not ask.waiting and M.is_staff(ask.user) then return true end
     return ask.order ~= nil and count_of_type(ask.all, kind) <= count_of_type(ask.order.seats, kind)
@@ -148,7 +148,8 @@ end
 ---@return Charge[]
 function M.charges(tx, ask, event) return M.charges_of(list_for_sale(tx, ask, event)) end
 
---- Returns whether all events of a request have the same price list. Otherwise each is charged like a separate order.
+--- Returns whether all events of the booking request `ask` have the same price list. If they do not, fees and taxes are
+--- computed for each event as if it were a separate order.
 ---@param tx Tx
 ---@param ask Ask
 ---@return boolean
@@ -176,8 +177,8 @@ function M.unpriced_categories(tx, list, chart_id)
     return out
 end
 
---- Returns why a production with this price list, chart and currency could not sell all of its seats, or nil. A policy
---- that has its own price function for productions needs no list.
+--- Returns an error message if a production with this price list, chart and currency could not sell all of its seats,
+--- and nil otherwise. It always returns nil if the policy has its own price function for productions.
 ---@param tx Tx
 ---@param id string The price list's ID.
 ---@param chart_id string

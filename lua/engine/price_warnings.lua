@@ -17,8 +17,9 @@ local function names_text(set)
     return table.concat(names, ", ", 1, math.min(#names, NAMES_SHOWN)) .. (#names > NAMES_SHOWN and ", ..." or "")
 end
 
---- Groups the events by the `rules.price_zones` table that the policy `candidate` uses for them. Each group has that
---- table as `zones` and the set of its events' `categories`. The second result says whether all events were read.
+--- Groups the events by the `rules.price_zones` table that the policy `candidate` uses for them. In each group, `zones`
+--- is that table and `categories` is the set of the events' seat categories. The second result is false if EVENTS_MAX
+--- stopped the scan early.
 local function group_events(tx, candidate)
     local groups, by_zones, count, page = {}, {}, 0, tx:events()
     while page[1] and count < EVENTS_MAX do

@@ -34,7 +34,7 @@ M.DATES_MAX = 500
 ---@field presale_code? string
 ---@field online_until? integer How many minutes before a date the online sale ends.
 ---@field dates_added integer The number in the ID of the newest date.
----@field ends_at? integer The time under which it is indexed.
+---@field ends_at? integer The end of its last date, which is its key in the indexes. TIME_MAX if it has no dates.
 
 --- Returns when an event ends, or nil if it has no start time.
 ---@param event Event
@@ -64,8 +64,8 @@ function M.set_text(tx, id, text) tx:set(TEXT .. id, text ~= "" and text or nil)
 ---@return string|nil
 function M.latest(tx) return tx:get(LATEST) end
 
---- Returns the production that an event belongs to, or nil. It also checks the stored link, because a venue may have
---- used the attribute `production` for something else.
+--- Returns the production that an event belongs to, or nil. The event must also be recorded as one of the production's
+--- dates, because a venue may use the attribute `production` for something else.
 ---@param tx Tx
 ---@param event Event
 ---@return Production|nil
@@ -101,7 +101,7 @@ local function set_indexed(tx, production, present)
     tx:set(ENDED .. index_position(TIME_MAX - production.ends_at) .. production.id, present)
 end
 
---- Stores a production and indexes it by its last date. Call it whenever its dates have changed.
+--- Stores a production and indexes it by the end of its last date. Call this whenever the production's dates change.
 ---@param tx Tx
 ---@param production Production
 function M.save(tx, production)
@@ -131,9 +131,9 @@ end
 --- Records that an event is a date of the production if `linked` is true, and removes that record if it is nil.
 function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
 
---- Iterates over the productions that have not ended, sorted by their last date. With `past`, it iterates over the
---- ended ones instead, the most recent first. Each step returns a production and a cursor that can be passed as
---- `after`.
+--- Iterates over the productions that have not ended, sorted by their last date. If `past` is true, it iterates over
+--- the ended productions instead, the most recent first. Each step returns a production and a cursor that can be passed
+--- as `after`.
 ---@param tx Tx
 ---@param past? boolean
 ---@param after? string

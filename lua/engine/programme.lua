@@ -13,7 +13,7 @@ local M = {}
 ---@return boolean
 function M.may_see(tx, production) return production.status ~= "draft" or sale_dates.is_box_office(tx.user) end
 
---- Returns a production. Rejects the request if there is none that the current user may see.
+--- Returns the production with this ID. Rejects the request if it does not exist or the current user may not see it.
 ---@param tx Tx
 ---@param id string
 ---@return Production
@@ -53,11 +53,11 @@ function M.date_describer(tx)
     end
 end
 
---- The ranks of the sale states. A production reports the state of its date with the lowest rank.
+--- The rank of each sale state. A production reports the lowest-ranked state among its performances.
 local STATE_RANKS = { on_sale = 1, presale = 2, scheduled = 3, sold_out = 4, closed = 5, cancelled = 6, over = 7,
     draft = 8 }
 
---- Returns the state of a production's sale, and its next date that is neither over nor cancelled.
+--- Returns the sale state of a production, and its next performance that is neither over nor cancelled.
 local function sale_of(tx, production, events)
     local best, next_date = { state = events[1] and "over" or "closed" }, nil
     for _, event in ipairs(events) do

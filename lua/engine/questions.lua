@@ -36,7 +36,7 @@ end
 
 local function is_integer(value, low, high) return math.type(value) == "integer" and value >= low and value <= high end
 
--- For each type, a function that returns nil for a valid answer, and otherwise describes a valid one.
+-- A validator for each type of question. It returns nil for a valid answer, and otherwise describes what is expected.
 local EXPECTED = {
     text = function(question, value)
         if type(value) ~= "string" or (utf8.len(value) or math.huge) > question.max or value:find "[\0-\31\127]" then
@@ -65,7 +65,8 @@ local EXPECTED = {
     checkbox = function(_, value) return type(value) ~= "boolean" and "true or false" or nil end,
 }
 
---- Returns nil if the value is a valid answer to the question, and otherwise a description of a valid one.
+--- Validates an answer to a question. Returns nil if it is valid, and otherwise describes what is expected, such as
+--- "true or false".
 ---@param question table A question as `read` returns it.
 ---@param value any
 ---@return string|nil
@@ -97,7 +98,8 @@ local function read_choices(list)
     return out
 end
 
--- For each type, a function that copies the type's own keys to the question. It returns a message if one is invalid.
+-- For each type of question, a function that copies the type-specific keys, such as `max`, from `spec` to the question.
+-- It returns an error message if one of them is invalid.
 local READ_LIMITS = {
     text = function(question, spec)
         question.max = spec.max or TEXT_CHARACTERS
@@ -128,7 +130,7 @@ local READ_LIMITS = {
 local KEYS = { true, true, label = true, help = true, per = true, required = true, default = true, choices = true,
     min = true, max = true, show = true }
 
--- Returns an error message if a key that all types of question have is invalid, and nil otherwise.
+-- Validates the keys that all types of question share. Returns an error message, or nil if they are valid.
 local function common_error(spec)
     for key in pairs(spec) do
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
@@ -185,8 +187,8 @@ function M.read(list)
     return out
 end
 
---- Returns the questions of an event: the policy's, and then those of plugins. If two have the same name, the first
---- one counts.
+--- Returns the questions for an event: first the policy's, and then those of plugins. If two questions have the same
+--- name, only the first is returned.
 ---@param tx Tx
 ---@param event Event
 ---@return table[]

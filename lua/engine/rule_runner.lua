@@ -40,7 +40,7 @@ local M = {}
 ---@field price? integer In a `charges` function, the total price of the tickets.
 local Ask = {}
 
--- Fields of an ask that few rules read. Each is computed on first access.
+-- Fields of the booking request (`ask`) that few rules read. Each is computed on first access.
 local LAZY = {
     user = function(tx) return tx.user end,
     codes = function(tx, ask) -- Confirming an expired order is a new sale, so its old codes do not count.
@@ -84,7 +84,8 @@ local ask_meta = { __index = function(ask, key)
     return value
 end }
 
--- Returns a map from each affected seat to its status after the request. The map is built on first use.
+-- Returns a map from each seat that the booking request `ask` affects to its status after the request. The map is built
+-- on first use and cached in `ask.plan`.
 local function planned_statuses(ask)
     local plan = rawget(ask, "plan")
     if plan then return plan end
@@ -138,7 +139,8 @@ function M.complete(tx, ask)
     return setmetatable(ask, ask_meta)
 end
 
--- Returns a copy of a multi-event ask that is restricted to one event.
+-- Returns a copy of the booking request `ask` that is restricted to one of its events. `gains` and `leaves` are the
+-- seats and standing tickets that the request adds and releases.
 local function ask_for_event(ask, event)
     local one = {}
     for key, value in next, ask do one[key] = value end
@@ -169,7 +171,8 @@ local function same_places(before, after)
     return true
 end
 
---- Returns true if the request `ask` adds, removes or alters any of its order's places at `event`.
+--- Returns true if the booking request `ask` adds (`gains`), releases (`leaves`) or alters any of its order's tickets
+--- at `event`.
 local function changes_event(ask, event)
     if any_at(ask.gains, event) or any_at(ask.leaves, event) then return true end
     local before, after = at_event(ask.order.seats, event), at_event(ask.seats, event)
@@ -196,8 +199,8 @@ local function is_exempt(rule, ask)
     return false
 end
 
--- Returns the user's role that exempts the request from the rule. If there are several, returns the alphabetically
--- first.
+-- Returns the user's role that exempts the request from the rule. If several roles do, returns the first in
+-- alphabetical order.
 local function exempting_role(rule, ask)
     local first
     for role in next, rule.exempt do
@@ -215,7 +218,7 @@ end
 ---@type fun(f: function): string
 M.where = nil
 
---- Makes the following instructions count toward the rule with this name. The VM sets this field.
+--- Charges the Lua instructions that run next to the rule with this name. The VM sets this field.
 ---@type fun(name: string)
 M.begin_rule = nil
 
@@ -236,7 +239,8 @@ local function raise_rule_error(rule, member, text, ...)
     error(message, 0)
 end
 
--- Returns the rejection that a rule's function raised. Any other error value is a bug in the rule and raises an error.
+-- Validates the error value that a rule's function raised, and returns it if it is a rejection. Any other value is a
+-- bug in the rule, and this function then raises an error. `member` is "check" or "seat".
 local function raised_denial(rule, member, value)
     if type(value) ~= "table" then error(value, 0) end
     if value.code == nil and value.message == nil then
@@ -247,8 +251,8 @@ local function raised_denial(rule, member, value)
     return value
 end
 
--- Returns the rejection for a `check` that returned `count` values without allowing the request. Raises an error if
--- those values are not a valid rejection.
+-- Converts the results of a rule's `check` that did not allow the request to a rejection. `count` is the number of
+-- results, and `granted` and `denial` are the first two. Raises an error if they are not a valid rejection.
 local function returned_denial(rule, count, granted, denial)
     if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
     if granted then raise_rule_error(rule, "check", "returned a %s: %s", type(granted), CHECK_ADVICE) end
@@ -263,7 +267,7 @@ local function returned_denial(rule, count, granted, denial)
 end
 
 -- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. Any true value allows
--- it, except a table or a string, which the author probably meant as a rejection.
+-- the request, except a table or a string, which the rule's author probably meant as a rejection.
 local function check_result(rule, ok, ...)
     local granted = ...
     if ok and granted then
@@ -274,7 +278,7 @@ local function check_result(rule, ok, ...)
     return returned_denial(rule, select("#", ...), ...)
 end
 
--- These verbs add no places, so `seat` functions evaluate the places that the order already has.
+-- These kinds of request add no seats, so a rule's `seat` function evaluates the seats that the order already has.
 local ADDS_NO_PLACES = { confirm = true, extend = true, split = true }
 
 -- Returns the rejection with its `seat` set to the given seat, unless it already names one.
@@ -285,7 +289,8 @@ local function with_seat(seat, denial)
     return out
 end
 
---- Calls a rule's `seat` function for each seat that the request affects. Returns the first rejection, or nil.
+--- Calls a rule's `seat` function for each seat that the booking request `ask` adds (`ask.gains`). For a confirmation,
+--- extension or split, it uses the order's existing seats. Returns the first rejection, or nil.
 local function judge_seats(tx, ask, rule)
     local places = ADDS_NO_PLACES[ask.verb] and ask.seats or ask.gains
     for _, place in ipairs(places) do
@@ -311,8 +316,8 @@ local function with_defaults(tx, rule, denial)
     return out
 end
 
---- Appends a rule's outcome to the trace. `denial` is nil if the rule passed. SEAT in its message becomes the seat's
---- label.
+--- Appends a rule's outcome to a dry run's `trace`. `denial` is nil if the rule passed. The word SEAT in the
+--- rejection's message is replaced by the seat's label. `exempt` is the user's role that skipped the rule, if any.
 local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
@@ -389,14 +394,16 @@ end
 
 local TRIES = 8
 
--- Returns the ticket type for the i-th alternative seat. Types are assigned in request order. A block of a different
--- size gets the first type for all its seats.
+-- Returns the ticket type for seats[i], where `seats` is a block to suggest instead of the rejected seats. `ask.gains`
+-- lists the seats that the buyer requested, and seats[i] gets the type of the i-th of them. If the two lists differ in
+-- length, every seat gets the type of the first requested seat.
 local function type_of(ask, seats, i)
     local gained = ask.gains[#seats == #ask.gains and i or 1]
     return gained and gained.type
 end
 
--- Formats alternative seats as command arguments, with their ticket types.
+-- Formats the suggested alternative `seats` as command arguments, with the ticket types from the rejected request
+-- `ask`.
 local function seat_arguments(ask, seats)
     local out, several = json.list {}, rawget(ask, "events") ~= nil
     for i, seat in ipairs(seats) do
@@ -407,7 +414,7 @@ local function seat_arguments(ask, seats)
     return out
 end
 
--- Returns a seat as a place that has the given ticket type.
+-- Returns an object that acts like `seat` and has the ticket type `kind`. Returns the seat itself if `kind` is nil.
 local function place_of(seat, kind)
     if not kind then return seat end
     return setmetatable({ seat = seat, type = kind }, { __index = function(_, key) return seat[key] end })
@@ -423,7 +430,7 @@ local function same_seats(seats, places)
     return #seats == #places
 end
 
--- Returns a copy of the ask in which `seats` replace the requested new seats.
+-- Returns a copy of the booking request `ask` that requests `seats` instead of its new seats (`ask.gains`).
 local function ask_with_seats(ask, seats)
     local one, gained = {}, {}
     for key, value in next, ask do one[key] = value end
@@ -446,7 +453,8 @@ local function resolve_seats(ask, list)
     return out
 end
 
--- Returns whether a rule's own suggestion keeps each requested wheelchair space.
+-- Returns whether `seats`, which a rule has suggested, have a wheelchair space at each position where the requested
+-- seats (`ask.gains`) have one.
 local function keeps_access(ask, seats)
     for i, place in ipairs(ask.gains) do
         if place.seat.accessible and not (type(seats[i]) == "userdata" and seats[i].accessible) then return false end
@@ -454,8 +462,9 @@ local function keeps_access(ask, seats)
     return true
 end
 
--- Returns the blocks to try as alternatives: the rule's own suggestion first, and then free blocks nearby. They have as
--- many wheelchair spaces as the request, unless it was rejected because the buyer may not use such a space.
+-- Returns the blocks of seats to try instead of the requested seats (`ask.gains`). The rejecting rule's own suggestion
+-- comes first, followed by free blocks nearby. Each block has as many wheelchair spaces as the request, unless the
+-- request was rejected because the buyer may not book a wheelchair space.
 local function candidates(tx, ask, denial)
     local options = { most = TRIES, singles = denial.singles, leaves = ask.leaves }
     local named = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
@@ -480,7 +489,8 @@ local function has_price(tx, ask)
     return true
 end
 
--- Returns whether `seats` are a valid alternative: free, different from the request, allowed by all rules, and priced.
+-- Returns whether `seats` are a valid alternative to the requested seats (`ask.gains`). They must be free, differ from
+-- the requested seats, pass all rules, and have a price.
 local function allowed(tx, ask, seats)
     for _, seat in ipairs(seats) do
         if type(seat) ~= "userdata" or seat --[[@as Seat]].status ~= "free" then return false end
@@ -504,21 +514,24 @@ local function hold_duration(tx, ask)
     return held and held - tx.now or nil
 end
 
--- Searches the whole venue for alternative seats. It is used when no block nearby is allowed.
+-- Searches the whole venue for an alternative to the requested seats (`ask.gains`), and returns the seats or nil. It is
+-- used when the rules allow no block nearby.
 local function search_venue(tx, ask)
     return alternatives.find(tx, ask.gains, { customer = ask.customer, hold = hold_duration(tx, ask), order = ask.order,
         leaves = ask.leaves })
 end
 
--- Returns command arguments that use another area in place of the rejected one, or nil.
+-- Suggests another standing area for the booking request `ask`, which was rejected because of the area `label`. Returns
+-- the suggestion as command arguments, or nil.
 local function other_area(tx, ask, label)
     return alternatives.area(tx, { verb = ask.verb, customer = ask.customer, seats = ask.seats, gains = ask.gains,
         leaves = ask.leaves, order = ask.order, hold = hold_duration(tx, ask), metadata = ask.metadata,
         home = rawget(ask, "event") }, label)
 end
 
---- Adds the nearest alternative places to a rejection that concerns a seat or an area, if it finds any. All rules allow
---- the alternative, and it has a price.
+--- Adds a suggestion for other seats or another standing area to `denial`, the rejection of the booking request `ask`.
+--- It picks the nearest alternative that all rules allow and that has a price, if there is one. `ask.gains` lists what
+--- the buyer requested, and `ask.exchange` is true for a swap.
 ---@param tx Tx
 ---@param ask table The ask that was rejected.
 ---@param denial table
@@ -557,8 +570,8 @@ function M.alternative(tx, ask, denial)
     end
 end
 
---- Returns whether tx:best may offer the seat, and otherwise the name of the rule that rejects it. Only the rules'
---- `seat` functions are called.
+--- Returns true if tx:best may offer the seat. Otherwise returns false and the name of the rule that rejects the seat.
+--- Only the rules' `seat` functions are called.
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has no seats.
 ---@param seat Seat

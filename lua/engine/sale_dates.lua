@@ -21,8 +21,8 @@ local RULE_NAME = "sale_dates"
 ---@field at? integer When the general sale starts, if it has not yet.
 ---@field presale_at? integer When the presale starts, if it has not yet.
 
---- Maps the `check` function of a rule to a function that returns the rule's SalePeriod for an event. Rules that are
---- listed here, such as `rules.window`, show up in the state of the sale.
+--- Maps the `check` function of a rule to a function that returns the rule's SalePeriod for an event. M.state takes the
+--- rules in this table, such as `rules.window`, into account.
 ---@type table<function, fun(event: Event): SalePeriod>
 M.periods = setmetatable({}, { __mode = "k" })
 
@@ -57,8 +57,8 @@ local function restriction_in(period, now)
     return { state = "scheduled", at = at, presale_at = period.presale_at }
 end
 
---- Returns the state that prevents an event's general online sale, such as "cancelled" or "presale", or nil if there is
---- none. It considers the event and its production, but not the policy's rules.
+--- Returns the state that prevents an event's general online sale, such as "cancelled" or "presale", or nil if nothing
+--- prevents it. It considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
     local attributes, closed = event.attributes, event.status ~= "open"
@@ -99,7 +99,8 @@ end
 function M.state(tx, event, production)
     local sale = own_restriction(tx, event, production)
     if sale and not STRICTNESS[sale.state] then return sale end
-    -- Both calls reject a request if the event lacks something that its rules need. Nothing can be sold then.
+    -- tx:settings and period_for raise a rejection if the event lacks something that its rules need. The sale then
+    -- counts as closed.
     local has_rules, settings = pcall(tx.settings, tx, event)
     if not has_rules then return { state = "closed" } end
     for _, rule in ipairs(settings.rules) do
@@ -128,8 +129,8 @@ local function denial_for(event, sale)
     return { message = message, rule = RULE_NAME, hint = sale.state == "presale" and "enter it with --code" or nil }
 end
 
---- The rule that every date of a production obeys. A buyer who has seats may still exchange them for others of the same
---- date until it is over, and may complete a hold.
+--- The rule that enforces the online sale period for every event of a production. Outside that period, a buyer may
+--- still complete a hold, or exchange seats within the same event until the event is over.
 M.rule = policy.rule {
     name = RULE_NAME, on = { "take", "reseat", "wait" },
     check = function(tx, ask)

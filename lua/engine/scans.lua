@@ -8,7 +8,8 @@ local deny = require("engine.policy").deny
 
 local M = {}
 
---- In an order with more tickets, scans do not record their door, so that the field stays within its size limit.
+--- If an order has more tickets than this, its scans do not record the door, so that its `tickets` field stays within
+--- the size limit.
 local TICKETS_WITH_DOOR_MAX = 500
 
 local PROBLEMS = {
@@ -30,7 +31,7 @@ function M.find(tx, code)
     return order, position
 end
 
---- Returns the place of each of the order's tickets. An area appears once for each of its tickets.
+--- Returns the seat or standing area of each of the order's tickets. An area appears once for each of its tickets.
 ---@param order Order
 ---@return Place[]
 function M.places(order)

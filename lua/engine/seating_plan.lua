@@ -28,7 +28,7 @@ M.SEATS_MAX = report.SEATS_MAX
 ---@class PlanRow
 ---@field name string
 ---@field section string
----@field seats integer|PlanSeat[] an integer is a count of seats, labelled prefix .. first and so on
+---@field seats integer|PlanSeat[] The seats, or their count. Counted seats are numbered from `first`.
 ---@field prefix? string for counted seats; the default is the row's name
 ---@field category? string for counted seats
 ---@field first? integer
@@ -88,7 +88,8 @@ local function finished_row(row)
         category = row.category, prefix = row.prefix ~= row.name and row.prefix or nil }
 end
 
---- Rejects the plan if any of the named options was given, because they do not apply to the form `what`.
+--- Rejects the plan if any option named in `...` was given. `what` describes the kind of plan, to which those options
+--- do not apply.
 local function reject_options(options, what, ...)
     for _, name in ipairs { ... } do
         if options[name] then

@@ -7,7 +7,8 @@ local M = {}
 
 local function reject(message, ...) deny { code = "CONFLICT", message = message:format(...) } end
 
---- Returns the order that a part of an attempt pays, or rejects the request.
+--- Returns the order for `part`, which is one order's share of a payment attempt. Rejects the request if the order no
+--- longer exists.
 ---@return Order
 local function order_of(tx, part)
     local order = tx:order(part.order)
@@ -15,8 +16,8 @@ local function order_of(tx, part)
     return order
 end
 
---- Books an expired hold again with the codes that it had. If the price has changed since, the buyer still pays the
---- price that they saw.
+--- Books an expired hold for which a payment has arrived, with the voucher and other codes that the hold had. If the
+--- price has changed in the meantime, the buyer still pays the original price.
 local function book_late(tx, order, payment)
     local price, codes = order.price, {}
     for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
@@ -33,7 +34,8 @@ local function book_late(tx, order, payment)
     tx:with_codes(nil)
 end
 
---- Pays one order's part of an attempt, and books the order if it is a hold. Rejects it if that is not possible.
+--- Records the payment of `part`, which is one order's share of a payment attempt, and books the order if it is a hold.
+--- Rejects the request if the order was released, cancelled or already paid, or if its balance has changed.
 local function pay_part(tx, part, payment)
     local order = order_of(tx, part)
     local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
@@ -50,7 +52,8 @@ local function pay_part(tx, part, payment)
     else
         tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
     end
-    -- A confirmation records whatever balance the hooks leave, which must be the amount that was received.
+    -- A confirmation records a payment of whatever balance remains after the hooks have run. Check that this equals the
+    -- amount that was received.
     local recorded = 0
     for i, entry in ipairs(tx:ledger(order)) do
         if i > entries_before and entry.kind == "payment" and entry.method == payment.method then
@@ -60,7 +63,8 @@ local function pay_part(tx, part, payment)
     if recorded ~= part.amount then reject("order %s now costs %d, not %d", order.id, recorded, part.amount) end
 end
 
---- Records the received money as payments for all of an attempt's orders. Raises an error if the amount is wrong.
+--- Records the money received for a payment attempt as payments of all its orders. Rejects the request if the amount is
+--- wrong.
 local function pay_orders(tx, attempt, payment)
     if attempt.received.amount ~= attempt.amount then
         reject("the provider received %d instead of %d", attempt.received.amount, attempt.amount)
@@ -68,12 +72,12 @@ local function pay_orders(tx, attempt, payment)
     for _, part in ipairs(attempt.parts) do pay_part(tx, part, payment) end
 end
 
---- Records the money in the ledger, and records all of it as a refund that is owed.
+--- Records the money received for a payment attempt in the ledger, and marks all of it as owed back to the buyer.
 local function owe_refund(tx, attempt, payment)
     local received, parts = attempt.received.amount, attempt.parts
     for _, part in ipairs(received == attempt.amount and parts or { { order = parts[1].order, amount = received } }) do
         local order = order_of(tx, part)
-        local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay already owes back anything beyond this.
+        local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay marks any excess as a refund owed.
         local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
         if entry.already then reject("this payment is already recorded for order %s", order.id) end
         if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
@@ -90,14 +94,16 @@ local function rejection_of(step, tx, attempt, payment)
     return (tostring(problem.message):gsub("SEAT", function() return problem.seat end))
 end
 
---- Settles an attempt that has no payment yet, and sets its status to "paid", "returned" or "unmatched".
+--- Applies the money `received` to a payment attempt that has no payment yet, and sets the attempt's status. It is
+--- "paid" if the money pays for the orders, "returned" if it must be refunded, and "unmatched" if it could not be
+--- recorded in the ledger.
 ---@param attempt Attempt
 ---@param received { amount: integer, currency: string, reference: string }
 function M.settle(tx, attempt, received)
     local payment = { method = attempt.provider, reference = received.reference }
     attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
     attempts.save(tx, attempt)
-    for _, part in ipairs(attempt.parts) do -- Hooks may change an order while it is confirmed.
+    for _, part in ipairs(attempt.parts) do -- Unlock first: hooks may change an order as it is confirmed.
         if tx:order(part.order) then tx:set_order_field(tx:order(part.order), "payment_lock", nil) end
     end
     if received.currency ~= attempt.currency then

@@ -1,10 +1,11 @@
---- Keeps the answers of each ticket with that ticket during a move. The store would hand them to the new seats in
---- order, because it does not know which seat replaces which.
+--- Keeps each ticket's answers with that ticket when an order moves to other seats. Without this module, the store
+--- would assign the answers to the new seats in list order, because it does not know which seat replaces which.
 local key_of = require("engine.admissions").key
 
 local M = {}
 
---- Returns the answers of the order's tickets as a list for each place, or nil if no ticket has any.
+--- Returns a map from each seat or standing area of the order (by admissions.key) to the list of its tickets' answers.
+--- Returns nil if no ticket has answers.
 ---@param order Order
 ---@return table<string, (table|false)[]>|nil
 function M.read(order)
@@ -18,7 +19,8 @@ function M.read(order)
     return by_place
 end
 
---- Stores the answers again after the places `from` have been replaced by the places `to`.
+--- Moves the tickets' answers from the old seats `from` to the new seats `to` after a move, and stores them in the
+--- order.
 ---@param order Order
 ---@param by_place table<string, (table|false)[]> The result of M.read before the move.
 ---@param from table[] The places that the order gave up.

@@ -32,7 +32,7 @@ function M.named(name) return M.check(name) and name or nil end
 ---@return string? zone
 function M.read(bytes) return bytes:sub(1, 4) == "TZif" and M.named(bytes) or nil end
 
---- Returns the profile's `web.shop.time_zone`, if it is set. Only policies see it.
+--- Returns the profile's `web.shop.time_zone`. Returns nil if that is not set, or outside the policy VM.
 ---@return string? zone
 function M.venue() return tzdata().venue_zone end
 
@@ -42,8 +42,8 @@ function M.venue() return tzdata().venue_zone end
 ---@return integer offset
 function M.offset(zone, utc) return (assert(tzdata().offset(zone, utc))) end
 
---- Converts a local time to UTC. Returns nil if the clocks skip that time. A time that occurs twice means its first
---- occurrence. Raises an error if the zone cannot be loaded.
+--- Converts a local time to UTC. Returns nil if the clocks skip that time. If the time occurs twice, the first
+--- occurrence is used. Raises an error if the zone cannot be loaded.
 ---@param zone string
 ---@param seconds integer
 ---@return integer? utc
@@ -82,8 +82,8 @@ end
 ---@return string? name
 function M.split(text) return text:match "^([%dTt:.,+ -]-%d[Zz]?) *%[?(%a[%a/_-][%w/_+-]*)%]?$" end
 
---- Parses what calendar.parse accepts, or a local time that is followed by a zone name. Any other local time is in
---- `zone`, or in UTC if that is nil.
+--- Parses a time in any form that calendar.parse accepts, or a local time followed by a zone name. A time with neither
+--- an offset nor a zone name is read in `zone`, or in UTC if `zone` is nil.
 ---@param text string
 ---@param zone? string
 ---@return ParsedTime? time

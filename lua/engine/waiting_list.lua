@@ -28,7 +28,8 @@ local helpers = require "engine.order_helpers"
 local M = {}
 
 local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
--- No more entries are tried once this percentage of the budget is used, so that the last one has enough to finish.
+-- No more waiting-list entries are tried once this percentage of the transaction's budget is used, so that the last
+-- entry has enough budget to finish.
 local USED_MAX = 25
 
 local function prefix_of(event) return "wait:" .. event.id .. ":" end
@@ -68,8 +69,8 @@ local function indexed_range(tx)
     return { from = 0, to = 0 }
 end
 
--- Extends the indexed range to include `number`. If an older version has assigned numbers in between, the range
--- restarts at `number`.
+-- Adds the entry number `number` to the range that the customer index covers. If an older version of Usher has added
+-- unindexed entries since the last indexed one, the range restarts at `number`.
 local function extend_indexed_range(tx, number)
     local known, kept = indexed_range(tx), tx:get "waitc"
     if kept == nil or type(kept) == "table" and kept.to == known.to then
@@ -79,8 +80,9 @@ end
 
 local NEXT, NUMBER_MAX = "\1wait", 100000000000
 
--- Returns the next entry number, and whether the key `wait` holds our counter rather than the policy's own data. It
--- does if it is unset, still has the value that we wrote, or was advanced by an older version.
+-- Returns the next entry number, and whether the key `wait` holds the waiting list's counter rather than a policy's own
+-- data. The key holds the counter if it is unset, still has the value that this module wrote, or was advanced by an
+-- older version of Usher.
 local function next_number(tx, event)
     local own, count = tx:get(NEXT) or 0, tx:get "wait"
     if count == nil or count == own then return own, true end
@@ -118,7 +120,7 @@ local function find_entry(tx, event, customer)
         or scan(tx, event, customer, known.to > 0 and key_of(event, known.to - 1) or nil)
 end
 
---- Returns an entry's position in the list, starting at 1. The result 1001 means that position or a later one.
+--- Returns an entry's position in the waiting list, starting at 1. All positions after 1000 are reported as 1001.
 ---@return integer
 function M.place(tx, event, wait)
     local place = 1
@@ -136,7 +138,7 @@ function M.find(tx, event, customer)
     return wait, M.place(tx, event, wait)
 end
 
---- Returns a cursor for M.list that skips the given number of entries. It is nil for position 0.
+--- Returns a cursor for M.list that skips the first `place` entries of the waiting list. Returns nil if `place` is 0.
 function M.key_at(tx, event, place)
     if place == 0 then return nil end
     return tx:key_at(prefix_of(event), place) or prefix_of(event) .. "\xff"
@@ -167,7 +169,7 @@ function M.leave(tx, wait)
     tx:set(wait.key, nil)
 end
 
---- Deletes an event's list. Returns whether it is completely deleted, because a long list needs several transactions.
+--- Deletes an event's waiting list. Returns false if entries remain, because a long list needs several transactions.
 ---@return boolean
 function M.clear(tx, event)
     if tx:get(round_key(event)) then tx:set(round_key(event), nil) end
@@ -187,8 +189,8 @@ function M.forget(tx, customer)
     return found
 end
 
--- Returns the lists of places that could be offered to a waiting customer, best first. The second result is true if
--- there are none only because too few places are free.
+-- Returns the choices of seats or standing tickets that could be offered to a waiting customer, best first. The second
+-- result is true if there is no choice only because too few places are free.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
@@ -197,12 +199,12 @@ local function choices_for(tx, event, wait)
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- If single seats must not be left, a larger party may fit where a smaller one does not.
+    -- If the policy forbids leaving a single free seat, a larger party may fit where a smaller one does not.
     return areas, #areas == 0 and why == nil and best.orphans ~= false
 end
 
--- Creates a hold for the entry and removes the entry. If that fails, returns nil and whether the reason was lack of
--- space.
+-- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
+-- returns nil and whether the reason is that too few places are free.
 local function offer(tx, event, wait)
     local choices, no_room = choices_for(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
@@ -236,9 +238,9 @@ local function new_work()
         too_large = {} } -- For each category, the smallest party size that did not fit.
 end
 
--- Tries to serve one entry. Returns false if the event is sold out, so that no later entry needs to be tried.
--- `round.refused` is the key of the last entry that a rule rejected. `round.again` is the value that it had when an
--- entry was last served: entries up to that key must be retried, because the rules may now allow them.
+-- Tries to offer seats to one waiting-list entry. Returns false if the event is sold out, so that no later entry needs
+-- to be tried. `round.refused` is the key of the last entry that a rule rejected. Serving an entry copies that key to
+-- `round.again`: the entries up to it must be retried, because the rules may now allow them.
 local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
     if wait.count >= (work.too_large[category] or math.huge) then return true end

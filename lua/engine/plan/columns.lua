@@ -4,7 +4,7 @@ local words = require "engine.plan.words"
 
 local M = {}
 
-M.HEADER_LINES = 50 -- The header must be among this many first lines that have text.
+M.HEADER_LINES = 50 -- The header is sought only in this many leading non-empty lines.
 
 --- What the columns of a table mean.
 ---@class PlanLayout
@@ -72,7 +72,7 @@ local PLAIN = role_by_name {
     capacity = "capacity places kapazitat capacite capacidad aforo",
 }
 
---- These names can mean something else, so they count only if no column has a plain name for the role.
+--- Header names that can also mean something else. They assign a role only if no column has an unambiguous name for it.
 local AMBIGUOUS = role_by_name {
     section = "area",
     row = "rang",
@@ -91,8 +91,8 @@ local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- as in "typ
 local TAKES_ENDING = words.set "hall level section row seat category table"
 local AMBIGUOUS_RANK = 100
 
---- Returns the role that a normalized column header suggests, also after removing a known prefix or suffix, and whether
---- it is ambiguous.
+--- Returns the column role (such as "row") that a normalized header suggests, and whether the header is ambiguous. It
+--- also tries the header without a known prefix or suffix.
 local function stem_role(stem)
     if PLAIN[stem] or AMBIGUOUS[stem] then return PLAIN[stem] or AMBIGUOUS[stem], not PLAIN[stem] end
     for _, prefix in ipairs(PREFIXES) do
@@ -107,7 +107,8 @@ local function stem_role(stem)
     end
 end
 
---- Returns the role that a column's name stands for, and a rank. The column with the lowest rank gets the role.
+--- Returns the column role (such as "row") that a header suggests, and a rank. If several columns suggest the same
+--- role, the column with the lowest rank gets it.
 local function role_of(name)
     if #name > 60 or not name:find "^%D*$" then return nil end
     local key = words.key(name)
@@ -143,7 +144,8 @@ local function assign(layout, role, column)
     layout.score = layout.score + 1
 end
 
---- Drops roles that contradict a better one. For example, "start" and "end" beside "seat" are probably times.
+--- Removes column roles from the layout if they conflict with a more certain role. For example, columns named "start"
+--- and "end" beside a "seat" column probably hold times, not seat numbers.
 local function resolve_seat_roles(layout, ranks)
     local at = layout.at
     local function rank(role) return at[role] and (ranks[role] or -1) or math.huge end
@@ -166,7 +168,7 @@ local function resolve_seat_roles(layout, ranks)
     layout.plural_rows = at.row and PLURAL_ROWS[words.key(layout.names[at.row] or "")]
 end
 
---- Gives a role to each column that has a known name and is not in `taken`.
+--- Assigns a role, such as "row", to each column whose header is a known name. It skips the columns in the set `taken`.
 local function assign_by_name(layout, taken)
     local found, best, ranks, chosen_halls = {}, {}, {}, #layout.halls > 0
     for column, name in ipairs(layout.names) do
@@ -201,7 +203,7 @@ function M.ruler_number(name)
     return name:match "^%u$"
 end
 
---- Finds the seat numbers in a grid's header. Returns them by column, or nil if there are fewer than two.
+--- Returns the seat numbers or letters in a grid's header line, by column. Returns nil if there are fewer than two.
 local function find_ruler(names)
     local numbers, letters, number_count, sequence = {}, {}, 0, ""
     for column, name in ipairs(names) do
@@ -278,7 +280,7 @@ function M.of_header(names, mapping, index)
         if column then
             assign(layout, entry.role, column)
             taken[column] = true
-            -- A column number matches every line, so it is evidence only if the cell has a known name.
+            -- A column given by number exists in any line, so it suggests a header only if its cell has a known name.
             if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
         end
         missing = missing or not column and entry.column or nil

@@ -18,7 +18,8 @@ local function cell_values()
     end })
 end
 
---- Reads a line that contains quotes, starting at `at`. Returns the position and the number of the next line.
+--- Reads a CSV line that contains quotes, starting at byte `at`, and appends its cells to `line`. Returns the byte
+--- position and the line number of the next line.
 local function read_quoted_line(text, at, separator, line, values, notes)
     local cell_pattern, number = "^([^\n" .. separator .. "]*)(.?)()", line.number
     while true do

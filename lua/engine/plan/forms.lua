@@ -23,7 +23,8 @@ local function find_layout(lines, mapping)
         return layout
     end
     if grid.looks_typed(lines) then return nil end
-    -- One known name is enough in the first line if it is the seat's, and if the line does not look like a grid's.
+    -- Accept the first line as a header with only one known name if that name is for the seat or label column, and the
+    -- line does not look like a row of a grid.
     local first = lines[1]
     layout = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
         and columns.of_header(first, mapping, 1)
@@ -108,8 +109,8 @@ function M.read_text(text, options, notes)
     return rows
 end
 
---- Returns a function that checks whether the --sheet option selects a sheet. The second result holds the option's
---- entries that have not matched a sheet yet, and each call of the function updates it.
+--- Returns two values. The first is a function that checks whether the --sheet option selects a sheet. The second is a
+--- table of the option's entries that have not matched a sheet yet, which each call of the function updates.
 local function sheet_selector(option)
     local unmatched = {}
     for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
@@ -128,7 +129,8 @@ local function sheet_selector(option)
     end, unmatched
 end
 
---- Returns the sheets to read. Without --sheet, exactly one visible sheet may look like a plan.
+--- Reads a workbook and returns the sheets that contain the plan. Without --sheet, it rejects the workbook unless
+--- exactly one visible sheet looks like a plan.
 local function choose_sheets(url, options, mapping, notes)
     local is_wanted, unmatched = sheet_selector(options.sheet)
     local all, names, filled = require("engine.plan.workbook").read(url, is_wanted), {}, {}

@@ -18,7 +18,8 @@ local SAMPLE_LINES = 200
 local CELL_HINT = "fill all cells of a grid in one way: with seat numbers, with labels such as A1, or with x; "
     .. "an aisle is an empty cell; if this is a table, give it a header or use --columns"
 
---- Returns a table that maps a cell's text to its kind, and to its seats if it names any.
+--- Returns a cache that maps the text of a grid cell to its description. The field `kind` is a class such as "gap",
+--- "mark" or "number", and `runs` has any seats that the text names.
 local function cell_kinds()
     return setmetatable({}, { __index = function(kinds, text)
         local folded = words.fold(text)
@@ -43,7 +44,8 @@ local function width_of(lines)
     return width
 end
 
---- Sets `layout.cells` if a table with a header is a grid.
+--- Detects whether a table with a header is a grid with one cell per seat. If so, it sets `layout.cells` to the seat
+--- columns.
 ---@param lines PlanLine[]
 ---@param layout PlanLayout
 function M.detect(lines, layout)
@@ -143,8 +145,8 @@ local function names_rows(drawn, column, kinds)
     return apart and not repeated
 end
 
---- Checks that most neighbouring numbers are consecutive. This distinguishes a grid from a table without a header,
---- in which neighbouring cells hold unrelated numbers.
+--- Returns whether most numbers in neighbouring cells differ by at most two, as seat numbers do. This distinguishes a
+--- grid from a table without a header, whose neighbouring cells hold unrelated numbers.
 local function is_consecutive(drawn, from, kinds)
     local near, far, widest = 0, 0, 0
     for _, line in ipairs(drawn) do
@@ -191,7 +193,7 @@ function M.infer(lines)
     return layout
 end
 
---- Notes a seat whose number does not follow its neighbour's.
+--- Adds a warning for each seat in a grid line whose row or number does not continue from the previous seat.
 local function check_sequence(entries, line, notes)
     local step
     for i = 2, #entries do

@@ -1,5 +1,5 @@
---- Gives labels to the seats that have only a row and a number. All labels of a plan have the same form, the first
---- of these that makes them unique:
+--- Generates labels for the seats that have only a row and a number. All labels of a plan use the same format, which is
+--- the first of these that makes them unique:
 ---
 ---     A1              row and number
 ---     1-11            with a dash if they could run together: row 1 seat 11, not row 11 seat 1
@@ -48,8 +48,8 @@ local function name_rows(rows, notes)
     end
 end
 
---- Numbers a row in which no seat has a number. A number that the plan gives is never changed, so a row with some
---- missing or duplicate numbers is rejected.
+--- Validates a row's seat numbers, or numbers its seats from 1 if none has a number. Numbers from the plan are never
+--- changed, so a row is rejected if it has duplicate numbers or only some are missing.
 local function check_numbers(row, notes)
     local seen, missing = {}, 0
     for _, seat in ipairs(row.seats) do
@@ -70,8 +70,8 @@ local function check_numbers(row, notes)
     end
 end
 
---- Adds the seat numbers of a row that is given as a count of seats to ranges[prefix]. Returns false if they overlap
---- those of another row with the same label prefix.
+--- Adds a row's range of seat numbers to ranges[prefix]. The row must be given as a count of seats. Returns false if
+--- the range overlaps that of another row with the same label prefix.
 local function add_range(ranges, prefix, row)
     local first, last = row.first, row.first + row.seats - 1
     local list = ranges[prefix] or {}
@@ -118,7 +118,7 @@ local function is_unique(rows, prefix_of, taken)
     return true
 end
 
---- Checks whether row and number can be told apart without a dash between them.
+--- Returns whether labels can join each row's name and seat number without a dash and still be unambiguous.
 local function can_join(rows)
     for _, row in ipairs(rows) do
         if row.name:find("%d$") and not row.joined then return false end
@@ -131,7 +131,8 @@ local function can_join(rows)
     return true
 end
 
---- Returns the block of each row: 1 for the first row with its name in the section, 2 for the second, and so on.
+--- Numbers the rows that share a name within a section. Returns a map from each row to 1 if it is the first with its
+--- name, 2 if it is the second, and so on.
 local function blocks_of(rows)
     local seen, block = {}, {}
     for _, row in ipairs(rows) do
@@ -142,7 +143,8 @@ local function blocks_of(rows)
     return block
 end
 
---- Returns the text of each section in labels. Long names are shortened, and get a number if they then collide.
+--- Returns a map from each section's name to its text in seat labels. Long names are shortened, and a number is
+--- appended if two texts would be equal.
 local function section_texts(rows)
     local texts, used = {}, {}
     for _, row in ipairs(rows) do

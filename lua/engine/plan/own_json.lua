@@ -26,7 +26,8 @@ local function whole(value)
     return type(value) == "number" and math.tointeger(value) or value
 end
 
---- Returns a value of the wanted type, or rejects the plan. Text is normalised.
+--- Returns `value`, normalized, if it has the wanted type, and otherwise rejects the plan. `what` is a format string
+--- that names the value in the error message, and `...` are its arguments.
 ---@return any
 local function need(value, wanted, what, ...)
     if wanted == "integer" then value = whole(value) end
@@ -45,8 +46,8 @@ local function optional(value, wanted, ...)
     return need(value, wanted, ...)
 end
 
---- Returns `value` as a list, which is empty for nil. It rejects an object, or a list that contains null, because those
---- would silently hide items. `what` and the rest format its position for the error.
+--- Returns `value` as a list, which is empty for nil. It rejects an object or a list that contains null, because their
+--- items would be skipped silently. what:format(...) names the list in the error message.
 local function list_of(value, what, ...)
     local list, count = optional(value, "table", what, ...) or {}, 0
     for _ in pairs(list) do count = count + 1 end
@@ -56,7 +57,8 @@ local function list_of(value, what, ...)
     return list
 end
 
---- Rejects the plan if `object` has a member that is not in the set `keys`. `what` and the rest format its position.
+--- Rejects the plan if `object` has a member that is not in the set `keys`. `what` is a format string, such as "row
+--- %d", that names the object in the error message. `...` are its arguments.
 local function known_keys(object, keys, what, ...)
     for key in pairs(object) do
         if not keys[key] then
@@ -130,7 +132,7 @@ local function positions(row, key, count)
     return list
 end
 
---- Returns true if a row has any of the members in FLAGS.
+--- Returns true if a row marks any seats as accessible, companion or restricted.
 local function has_flags(row)
     for _, key in ipairs(FLAGS) do
         if row[key] then return true end
@@ -138,7 +140,8 @@ local function has_flags(row)
     return false
 end
 
---- Reads a row that gives a number of seats. Without flags it needs no list, because tx:chart_put() makes the labels.
+--- Reads a row that is given as a count of seats into `out`. The seats are listed individually only if some are
+--- accessible, companion or restricted. Otherwise tx:chart_put() generates them from the count.
 local function numbered_row(row, out, count)
     if count < 1 then bad("row %s has no seats", row.name) end
     local first = optional(row.first, "integer", "row %s: first", row.name) or 1

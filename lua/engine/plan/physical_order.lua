@@ -5,7 +5,7 @@
 local M = {}
 
 local AISLE = 1.5 -- A gap wider than this multiple of the row's median gap is an aisle.
-local STRAIGHT = 0.35 -- A row is not straight if a seat is further than this multiple of the median gap from its line.
+local STRAIGHT = 0.35 -- In a straight row, no seat is further from the row's line than this multiple of the median gap.
 
 local function distance(a, b) return math.sqrt((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2) end
 
@@ -64,8 +64,9 @@ local function make_grid(seats)
     return grid
 end
 
---- Returns the links between near seats, shortest first, and the median distance to the nearest seat. Among equal
---- links, those between seats that are listed together come first.
+--- Returns the pairs of nearby seats as { index, index, distance }, shortest distance first. At equal distances, seats
+--- that are close together in `seats` come first. The second result is the median distance from a seat to its nearest
+--- neighbour.
 local function near_links(seats)
     local grid, links, least = make_grid(seats), {}, {}
     for i, seat in ipairs(seats) do
@@ -94,7 +95,8 @@ local function near_links(seats)
     return links, median(nearest)
 end
 
---- Returns the chains of linked seats, each as a list of indices from one end to the other.
+--- Links each seat to at most two nearby seats, and returns the resulting chains. Each chain is a list of indices into
+--- `seats`, from one end to the other.
 local function pieces_of(seats)
     local links, usual = near_links(seats)
     local joined, root = {}, {}
@@ -132,7 +134,8 @@ local function pieces_of(seats)
     return pieces
 end
 
---- Joins the chains into one list. It starts with the first chain and always continues with the nearest end.
+--- Joins the chains of seats in `pieces` into one list of seats. It starts with the first chain, and always continues
+--- with the chain that has the nearest end.
 local function chain(seats, pieces)
     local out, last = {}, nil
     while #pieces > 0 do

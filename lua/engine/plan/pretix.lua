@@ -21,7 +21,7 @@ local function need_table(value, where, what)
     return value
 end
 
---- Returns a member that is text or a number as text, and "" if it is missing.
+--- Returns object[name], which must be a string or a number, as a string. Returns "" if the member is missing.
 local function text_of(object, name, where)
     local value = object[name]
     if type(value) == "table" or type(value) == "boolean" then

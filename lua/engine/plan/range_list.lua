@@ -79,7 +79,8 @@ local function marked_runs(tokens)
     return count > 2 and runs or nil, i + 1
 end
 
---- Finds the seats of a line. Returns the first token of the seats, their runs, and the token after them.
+--- Finds the seats in a typed line. Returns the index of their first token, the parsed seats and ranges, and the index
+--- of the token after them. Returns nothing if the line has no seats.
 local function find_seats(tokens, line, notes)
     local i = 1
     while i <= #tokens do
@@ -174,8 +175,9 @@ end
 
 -- ---- What follows the seats ----
 
---- Applies one remark after the seats of a typed line to `part`, the seats that it follows. The remark is a category, a
---- flag such as "wheelchair", or a count. `is_aside` is true if it is in brackets or in a comment.
+--- Applies one remark in a typed line to `part`, the seats that precede the remark. `list` has the remark's words,
+--- which give a category, a flag such as "wheelchair", or a count. `is_aside` is true if the remark is in brackets or
+--- in a comment.
 local function read_remark(list, is_aside, part, line, notes)
     local text, plain, priced = table.concat(list, " "), {}, false
     for _, word in ipairs(list) do
@@ -206,8 +208,8 @@ local function read_remark(list, is_aside, part, line, notes)
     end
 end
 
---- Reads the remarks from token `i` up to the next seat range, and applies them to `part`. Returns the index of that
---- range or nil, and the name of its row if the line continues with another row.
+--- Reads the remarks from token `i` up to the next seat range, and applies them to the seats in `part`. Returns the
+--- token index of that range, or nil. If the range starts another row, the second result is that row's name.
 local function read_remarks(tokens, i, part, line, notes)
     local list, depth, row = {}, 0, nil
     local function flush()
@@ -244,7 +246,8 @@ end
 
 -- ---- Rows ----
 
---- Builds a row from its parts. Each part has runs of seats, and the category and flags that apply to them.
+--- Builds a row from `parts`. Each part has `runs`, a list of seats and seat ranges, and the category and flags that
+--- apply to them.
 local function build_row(name, section, parts, line, notes)
     local row, only = { name = name, section = section, where = line }, parts[1]
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
@@ -284,7 +287,8 @@ local function build_row(name, section, parts, line, notes)
     return row
 end
 
---- Reads a line. Returns its rows, or nil if it has no seats, and whether the line names its own section.
+--- Parses a typed line such as "Stalls A 1-24". Returns the line's rows, and whether the line names its own section.
+--- Returns nil if the line has no seats.
 local function read_line(text, line, section, notes)
     local tokens = seat_numbers.tokenize(text)
     local start, runs, after = find_seats(tokens, line, notes)
@@ -311,8 +315,9 @@ local function read_line(text, line, section, notes)
     end
 end
 
---- Returns a function that reads a line with only a short row name and ranges, and returns nil for any other line.
---- Most lines of a large plan are like that, and they must fit the leader's instruction budget.
+--- Returns a fast parser for simple lines such as "A 1-24", with only a short row name and ranges. The parser returns
+--- nil for any other line. Most lines of a large plan are simple, and reading them must fit the leader's instruction
+--- budget.
 local function plain_line_reader(notes)
     local parts_of = words.memo(function(seats)
         local runs = not seats:find "%d +%d+$" and seat_numbers.read(seats)

@@ -14,7 +14,7 @@ local QUOTE_BYTES_MAX = 60
 ---@field item? boolean true if the line is an item of a JSON list
 ---@field total? PlanLine The line of totals that follows this one.
 
---- A line, a position that is already text (such as "zone Stalls, row 3"), or nil for the whole plan.
+--- Where an error or warning applies: a line, a description such as "zone Stalls, row 3", or nil for the whole plan.
 ---@alias PlanPosition PlanLine|string|nil
 
 --- Converts a column number to spreadsheet letters, for example 27 to "AA".
@@ -23,7 +23,7 @@ local function column_letters(column)
     return column > 26 and column_letters((column - 1) // 26) .. letter or letter
 end
 
---- Describes a position as the file's author sees it.
+--- Formats a position in the plan's file for a message, such as "line 3, column 2" or "sheet 'Hall', cell B3".
 ---@param line PlanLine|string
 ---@param column? integer
 ---@return string
@@ -124,7 +124,7 @@ function Report:count(seats)
     self.seats = self.seats + seats
 end
 
---- Returns the notes, one sentence each. Call it once.
+--- Returns the warnings, one sentence each. Call this only once, because it appends the counts of omitted warnings.
 ---@return string[]
 function Report:finish()
     for _, kind in pairs(self.kinds) do

@@ -15,12 +15,13 @@ local EXAMPLES_MAX = 11
 ---@field duplicate_hint fun(line: PlanLine, other: PlanLine): string
 ---@field sections table<string, table<string, LabelRow>> The rows of each section by name.
 ---@field labels table<string, PlanLine> The line of each label.
----@field shapes table<string, table> The number of seats with each form of seat number.
+---@field shapes table<string, table> A count and examples for each class of seat number, such as "plain" or "letter".
 ---@field shape_by_number table<string, table> The entry of `shapes` for each seat number.
 local Rows = {}
 Rows.__index = Rows
 
---- Classifies a seat number, so that a mistyped one stands out: 1O among plain numbers, or a date's serial number.
+--- Returns the class of a seat number, such as "plain" or "letter". A number whose class is rare in its plan is
+--- probably a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
 local function shape_of(number)
     if number:find "^%d+$" then return number:find "^4%d%d%d%d$" and "serial" or "plain" end
     return number:find "^%a$" and "letter" or number:find "^%d+%-?%a+$" and "suffix"
@@ -113,7 +114,7 @@ local function mark_gaps(row, notes)
     end
 end
 
---- Notes a row of lettered seats that are neither in ascending nor in descending order.
+--- Adds a warning if a row's seats have letters that are in neither ascending nor descending order.
 local function check_letter_order(row, notes)
     local seats = row.seats
     for i = 3, #seats do
@@ -147,7 +148,8 @@ local function arrange(row, notes)
     end
 end
 
---- Puts the rows into physical order and writes the remaining notes. Call it once, after the last seat.
+--- Sorts the seats of each row into physical order, and adds warnings about single-seat rows and unusual seat numbers.
+--- Call it once, after the last seat has been added.
 function Rows:finish()
     for _, row in ipairs(self.rows) do
         if row.lines then

@@ -4,7 +4,7 @@ local words = require "engine.plan.words"
 local M = {}
 
 local LETTERS = words.LETTER .. "+"
-local DIGITS_MAX = 15 -- of a range's ends, so that arithmetic on them is exact
+local DIGITS_MAX = 15 -- Longer numbers cannot start or end a range, so that arithmetic on ranges is exact.
 
 local DASHES = { ["\u{2010}"] = "-", ["\u{2011}"] = "-", ["\u{2012}"] = "-", ["\u{2013}"] = "-", ["\u{2014}"] = "-",
     ["\u{2212}"] = "-", ["\u{2026}"] = "-" }
@@ -137,7 +137,8 @@ function M.item(token)
     return nil
 end
 
---- Reads "odd", "(even)" or "odd numbers only" at position `i`. Returns the remainder modulo 2 and the next position.
+--- Parses "odd", "(even)" or "odd numbers only" at token `i`. Returns 1 for odd, 0 for even or nil for other text, and
+--- the index of the next unread token.
 local function parity_at(tokens, i)
     local opened = tokens[i] == "("
     local at = opened and i + 1 or i
@@ -160,8 +161,8 @@ local function apply_parity(run, parity)
     return (run.last - run.first) * direction >= 0
 end
 
---- Parses the seat or range at token `i`, with an optional "odd" or "even". Returns it and the next token's index, or
---- nil.
+--- Parses the seat or range at token `i`, with an optional "odd" or "even". Returns the SeatRun and the next token's
+--- index. Returns nil if no seat starts there.
 local function run_at(tokens, i)
     local parity, at = parity_at(tokens, i)
     local run = M.item(tokens[at])

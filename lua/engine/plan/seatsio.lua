@@ -18,7 +18,7 @@ local function is_object(value)
         and (value.objectType ~= nil or type(value.labels) == "table" or value.categoryLabel ~= nil)
 end
 
---- Checks whether decoded JSON is such a report.
+--- Returns whether decoded JSON is a seats.io chart report.
 ---@param source table
 ---@return boolean
 function M.is_report(source)
@@ -63,7 +63,8 @@ local function objects_of(source, notes)
     return out
 end
 
---- Orders the seats from left to right by their neighbours. A break in the chain is an aisle.
+--- Returns a row's seats from left to right, following their links to neighbouring seats. It marks an aisle wherever
+--- two consecutive seats are not linked.
 local function arrange(seats)
     local by_label, out, done = {}, {}, {}
     for _, seat in ipairs(seats) do by_label[seat.id] = seat end

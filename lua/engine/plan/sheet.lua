@@ -26,13 +26,13 @@ local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list s
 --- The state of reading one table.
 ---@class SheetReader
 ---@field layout PlanLayout
----@field at table<string, integer> the column of each role
+---@field at table<string, integer> The column number for each role, such as "row" or "seat".
 ---@field rows PlanRows
 ---@field notes PlanReport
 ---@field section_columns integer[]
 ---@field default_section string
 ---@field counts? boolean true if the seat column holds the number of seats in each row
----@field is_drawn? boolean true if the current line draws a row of a grid
+---@field is_drawn? boolean Whether the current line is a grid line with several seats in physical order.
 ---@field label_form? "lettered"|"dashed" set if every seat is a label such as 1A, or such as 1-12
 ---@field row_column? integer
 ---@field has_rows? boolean Whether the table names its rows.
@@ -54,7 +54,8 @@ local whole_number = seat_numbers.plain_number
 
 -- ---- Names and attributes ----
 
---- Returns a line's section name, which joins its heading and its section columns, or else the default section.
+--- Returns a line's section name: its heading and the cells of its section columns, joined together. Returns the
+--- default section if the line has none of them.
 function Reader:section(line)
     local name = line.heading
     for _, column in ipairs(self.section_columns) do
@@ -123,8 +124,8 @@ function Reader:coordinate(line, role)
     return number
 end
 
---- Returns true if a line's yes/no column for `role` says yes. Rejects the plan if the cell is neither yes, no nor
---- empty.
+--- Returns true if a line's yes/no cell for `role`, such as "accessible", says yes. Rejects the plan unless the cell
+--- says yes, says no or is empty.
 function Reader:flag(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
@@ -201,7 +202,8 @@ function Reader:count_in(line, column)
     return count
 end
 
---- Returns the seats of a line with first, last or count columns as the text of a range.
+--- Returns a line's seats as a range such as "1-12", built from its columns for the first seat, the last seat or the
+--- count. `self.at` maps these roles to column numbers.
 function Reader:range_text(line)
     local at = self.at
     for _, role in ipairs { "first", "last" } do
@@ -275,7 +277,8 @@ function Reader:place(run, row, line, column)
     return row, { text = run.text, number = run.text }
 end
 
---- Creates the seats of a run and appends them to `seats`.
+--- Creates the seats of `run`, which is one seat or a range of seats. It adds them to their row and appends them to
+--- `seats`. If `aisle_before` is true, an aisle separates them from the row's previous seat.
 function Reader:add_run(line, column, section, row_name, run, aisle_before, seats)
     local rows, label = self.rows, run.label
     row_name, run = self:place(run, row_name, line, column)
@@ -300,7 +303,8 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     end
 end
 
---- Returns the rows that a line describes. A cell such as A-F is a range of rows if the line has several seats.
+--- Returns the names of the rows that a line's row cell `text` stands for. `count` is the line's number of seats. A
+--- cell such as A-F is a range of rows if the line has several seats.
 function Reader:rows_of(line, text, count)
     local names = self.row_ranges[text]
     if self.at.first_row and not names and text:find "%-" then
@@ -320,7 +324,8 @@ function Reader:rows_of(line, text, count)
     return { self.cleaned[text] }
 end
 
---- Compares a line's count or capacity with the seats that it names.
+--- Compares a line's count and capacity cells with `count`, the number of seats that the line names. A mismatch causes
+--- a warning, but a count that contradicts the first and last seat rejects the plan.
 function Reader:check_count(line, count)
     local at = self.at
     if at.count and (line[at.count] or "") ~= "" and self:count_in(line, at.count) ~= count then
@@ -337,7 +342,9 @@ function Reader:check_count(line, count)
     end
 end
 
---- Adds all seats that one line of the table or grid describes to their rows.
+--- Parses one line of a table or grid, and adds its seats to their rows. A run is one seat or a range of seats.
+--- `self.at` maps roles such as "count" to column numbers. `self.is_drawn` marks a grid line with several seats, whose
+--- order and aisles are kept as written.
 function Reader:read_seats(line)
     local section, row_text, seats = self:section(line), self:row_text(line), {}
     local entries, runs, column = nil, {}, nil
@@ -366,7 +373,7 @@ function Reader:read_seats(line)
     if self.has_attributes then self:set_attributes(line, seats) end
 end
 
---- Names a line of a grid that has no row names by its position in the section.
+--- Returns a name for the next row of a grid that has no row names. The rows of each section are numbered from 1.
 function Reader:unnamed_row(line, section)
     if not next(self.positions) then
         self.notes:note(line, nil, "the grid has no row names, so its lines were numbered from 1")
@@ -413,8 +420,8 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a column looks like a count: it holds exactly one plain number for each group of lines. `key_of`
---- returns a line's group.
+--- Returns whether a column looks like a count, which means that it holds plain numbers and at most one for each group
+--- of lines. `key_of` returns a line's group.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
@@ -428,8 +435,9 @@ function Reader:has_one_number_each(data, column, key_of)
     return found
 end
 
---- Returns "lettered" if every seat in the columns `cells` is a label such as 1A, "dashed" if every one is a label such
---- as 1-12, and otherwise nil. A single such cell would be read as a seat number with a suffix, or as a range.
+--- Detects columns of whole seat labels. Returns "lettered" if every seat in the columns `cells` looks like 1A,
+--- "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A would be read as a seat number with a
+--- suffix, and 1-12 as a range.
 function Reader:find_label_form(data, cells)
     local lettered, dashed, repeated, seen = true, true, false, {}
     for _, line in ipairs(data) do
@@ -451,7 +459,8 @@ function Reader:find_label_form(data, cells)
     return next(seen) and (lettered and "lettered" or dashed and repeated and "dashed") or nil
 end
 
---- Decides how the seat columns are to be read, and rejects a table whose seats cannot be known.
+--- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores that in
+--- `counts`, `ranged` and `label_form`. Rejects the plan if the columns do not determine the seats.
 function Reader:choose_mode(data, header)
     local at, layout = self.at, self.layout
     if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) and at.alias then
@@ -537,8 +546,8 @@ function Reader:note_columns(data, header, unused)
     end
 end
 
---- Returns the hint for two lines that have the same seat. It suggests the unused column that most likely tells them
---- apart, which is the one whose value changes least often.
+--- Returns the error hint for two lines that have the same seat. Of the unused columns in which the two lines differ,
+--- it suggests the one whose value changes least often, because that column probably names a hall or a section.
 function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest = nil, #data
     for i = 1, math.min(#unused, 50) do

@@ -7,8 +7,8 @@ local M = {}
 
 local quote = report.quote
 
---- Rejects the plan if a cell holds a spreadsheet's error value, or a date into which a spreadsheet converted the
---- input.
+--- Rejects the plan if a cell holds a spreadsheet error such as #REF!, or a date. Spreadsheets turn input such as 1-12
+--- into dates.
 ---@param line PlanLine
 ---@param column integer
 ---@param what string the cell's role, such as "seat"
@@ -67,7 +67,8 @@ local function is_header_again(line, names)
     return #names > 0
 end
 
---- Returns a function that recognises totals. A section may still be called "Total Arena".
+--- Returns a function that checks whether a line of the table is a total. It avoids mistaking a section with a name
+--- such as "Total Arena" for a total. `at` maps column roles to column numbers.
 local function total_detector(at)
     local sections = {}
     local rest_of = words.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text)
@@ -116,8 +117,8 @@ local function is_lone_seat(line, column, layout)
         and (column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil)
 end
 
---- Returns whether a number that is alone in the table's last line is a total. It is if all lines in `data` name their
---- row.
+--- Returns whether a number that is alone in the table's last line is a total rather than a seat. It counts as a total
+--- if every line in `data` has a row name.
 local function is_bare_total(line, column, data, at)
     if #data < 2 or not at.row or column ~= at.seat and column ~= at.count or not line[column]:find "^%d+$" then
         return false
@@ -128,7 +129,8 @@ local function is_bare_total(line, column, data, at)
     return true
 end
 
---- Notes the headings that do not clearly name a section. If one such heading covers the whole plan, it is a title.
+--- Adds a warning for each heading that does not clearly name a section. If the plan's only heading is unclear and
+--- covers all lines, it is treated as a title and removed from the lines.
 local function report_headings(headings, data, notes)
     if #headings == 1 and headings[1].title and data[1].heading then
         notes:note(headings[1], nil, "%s was read as a title and ignored", quote(headings[1].title))
@@ -189,8 +191,8 @@ local function select_lines(lines, layout, notes)
     return data
 end
 
---- Adds a note for each ignored line above the header. If the table has section headings, but none for its first lines,
---- the line just above the header becomes their heading.
+--- Adds a warning for each ignored line above the header. If the table has section headings but its first lines have
+--- none, the line just above the header becomes the heading of those first lines.
 local function read_titles(lines, layout, data, notes)
     for i = 1, layout.header - 1 do
         local text = text_of(lines[i])
@@ -204,8 +206,9 @@ local function read_titles(lines, layout, data, notes)
     end
 end
 
---- Fills the empty cells of a column from above if it looks merged. CSV stores a merged cell only in its first line,
---- so in such a column no value is repeated in the next line.
+--- Fills each empty cell of a column from the cell above, if the column appears to have merged cells. CSV stores a
+--- merged cell only in its first line, so such a column never repeats a value in consecutive lines. Filling stops where
+--- the value in the optional column `parent` changes.
 local function fill_merged(data, column, parent, layout, notes)
     local capacity, previous, first_empty = layout.at.capacity, nil, nil
     for _, line in ipairs(data) do
@@ -319,7 +322,8 @@ local function divides(data, column, key_columns)
     return false
 end
 
---- Returns the columns that make up a section's name. A level or a block is included only if it is needed.
+--- Returns the columns that make up a section's name. A level column is included only if a section appears on several
+--- levels. A block column is included only if it distinguishes lines that would otherwise be the same row or seat.
 local function section_columns(data, layout)
     local at = layout.at
     local list = { at.section or at.level }

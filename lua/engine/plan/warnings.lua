@@ -13,8 +13,9 @@ local quote = report.quote
 local ALIAS_BYTES_MAX = 128
 local TYPO_NAMES_MAX = 500 -- Looking for typos costs more than comparing keys, so only this many names are checked.
 
---- Returns the texts that remain when one letter of a long word is deleted. Two names that differ by one typo have
---- one of these in common. Short words are left alone, because "Block A" and "Block B" are different on purpose.
+--- Returns the folded name, and each variant of it with one letter deleted from a word of four or more letters. Two
+--- names that differ by one typo share a variant. Shorter words are not varied, because "Block A" and "Block B" differ
+--- on purpose.
 local function variants_of(name)
     local text = words.fold(name)
     local variants = { text }
@@ -24,7 +25,8 @@ local function variants_of(name)
     return variants
 end
 
---- Notes names that differ only in case, accents, dots or spaces, and rare names that are one typo from another.
+--- Adds warnings about section or category names that are probably misspelled: names that differ only in case, accents,
+--- dots or spaces, and names used by a single row that are one typo from another name.
 local function note_spellings(uses, kind, notes)
     local by_key, by_variant = {}, {}
     for i, use in ipairs(uses) do
@@ -47,7 +49,8 @@ local function note_spellings(uses, kind, notes)
     end
 end
 
---- Returns a list of names with the number of rows that use each, and a function that records a use.
+--- Returns an empty list, and a function that records in the list that a row uses a name. Each entry of the list has a
+--- `name` and its number of `rows`.
 local function use_counter()
     local uses, by_name = {}, {}
     return uses, function(name, row)
@@ -60,7 +63,7 @@ local function use_counter()
     end
 end
 
---- Notes rows whose names do not look like the others, or differ from another row's only in case.
+--- Adds warnings about rows with unusual names, and about row names in a section that differ only in case.
 local function note_row_names(rows, notes)
     local unusual, seen = {}, {}
     for _, row in ipairs(rows) do

@@ -69,7 +69,7 @@ function M.fold(text)
     return text:find "[\128-\255]" and require("engine.codecs").fold(text) or text:lower()
 end
 
---- Returns the folded letters and digits of a text, for comparing names.
+--- Returns a key for comparing names: the text's letters and digits, in lower case and without accents.
 ---@param text string
 ---@return string
 function M.key(text) return (M.fold(text):gsub("\u{b0}", ""):gsub("[^%w\128-\255]+", "")) end
@@ -83,7 +83,7 @@ end
 
 local function each_word(text) return M.fold(text):gmatch "[%a\128-\255]+" end
 
---- Checks whether the text is a date, which is what a spreadsheet makes of a range such as 1-12.
+--- Returns whether the text is a date. Spreadsheets often turn a seat range such as 1-12 into a date.
 ---@param text string
 ---@return boolean
 function M.is_date(text)
@@ -101,8 +101,8 @@ function M.is_error(text)
         or text:find "^Err:%d+$" ~= nil
 end
 
---- If the text contains a word such as "total", returns the key of its other words: "" for "Grand total",
---- "stalls" for "Stalls total".
+--- Recognizes the label of a total. If the text contains a word such as "total", returns its other significant words,
+--- joined and in lower case: "" for "Grand total", "stalls" for "Stalls total". Otherwise returns nil.
 ---@param text string
 ---@return string|nil
 function M.total_of(text)

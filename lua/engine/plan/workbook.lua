@@ -88,7 +88,7 @@ function Book:set(sheet, number, column, text, hidden)
     line[column] = text
 end
 
---- Copies each merged cell into the lines below it that have other text.
+--- Copies the text of each vertically merged cell into the non-empty lines that the cell covers.
 function Book:fill_merges(sheet)
     local last_line = sheet.lines[#sheet.lines]
     for _, merge in ipairs(sheet.merges) do
@@ -104,7 +104,8 @@ end
 
 -- ---- .xlsx ----
 
---- Returns the relationships of a part, each with its type and the path of its target, by ID and in order.
+--- Reads the links from the .xlsx archive member `part` to other members. Returns them as { type, path }, both in a
+--- list and by relationship ID. `unpack` reads an archive member.
 local function relationships(unpack, part)
     local folder, file = part:match "^(.-)([^/]*)$"
     local name, found = folder .. "_rels/" .. file .. ".rels", {}
@@ -161,7 +162,8 @@ local function read_shared_strings(book, unpack, path)
     return strings
 end
 
---- Classifies a number format. Returns "date", the number of digits that it pads to, or false.
+--- Classifies an .xlsx number format. Returns "date" for a date, the number of digits for a zero-padded format such as
+--- "000", and false for any other format.
 local function format_kind(id, code)
     if not code then -- The built-in date formats, including those of Asian locales.
         return (id >= 14 and id <= 22 or id >= 27 and id <= 36 or id >= 45 and id <= 47 or id >= 50 and id <= 58
@@ -173,7 +175,8 @@ local function format_kind(id, code)
     return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
 end
 
---- Returns the kind of number format of each cell style, by the value of a cell's `s` attribute.
+--- Reads the cell styles of an .xlsx file. Returns a map from each style index (a cell's `s` attribute) to "date" or to
+--- the number of digits to pad to. Other styles are omitted. `unpack` reads an archive member.
 local function read_formats(unpack, path)
     local codes, kinds, count, inside = {}, {}, 0, nil
     for kind, element, attributes in path and events(unpack(path), path) or next, {} do

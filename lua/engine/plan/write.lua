@@ -84,7 +84,7 @@ function M.ranges(plan)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Returns the full form as a table for json.encode().
+--- Returns a chart in Usher's full JSON form, which lists every seat, as a table for json.encode().
 ---@param plan Plan
 ---@return table
 function M.full(plan)

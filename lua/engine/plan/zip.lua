@@ -4,7 +4,7 @@ local report = require "engine.plan.report"
 
 local M = {}
 
---- The files that are read from one workbook may unpack to this many bytes in total.
+--- The limit on the total unpacked size of the files that are read from one workbook.
 M.UNPACKED_BYTES_MAX = 60 * 1024 * 1024
 
 local DIRECTORY_END, ZIP64_LOCATOR, DIRECTORY_ENTRY, LOCAL_HEADER = "PK\5\6", "PK\6\7", "PK\1\2", "PK\3\4"
@@ -68,8 +68,8 @@ local function read_directory(bytes)
     return entries
 end
 
---- Opens an archive. Returns a function that unpacks the file with a given name, or returns nil if there is none.
---- Names are compared without regard to case, as in Office Open XML.
+--- Opens a ZIP archive, and returns a function that unpacks one file by name. That function returns nil if the archive
+--- has no such file. Names are case-insensitive, as in Office Open XML.
 ---@param bytes string
 ---@return fun(name: string): string|nil
 function M.open(bytes)
