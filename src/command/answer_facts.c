@@ -6,8 +6,8 @@
 
 #include "base/json.h"
 
-/* Records the length of the `,"index":N}` at the end of a JSON response of `json_len` bytes, unless
- * the index is its only member. */
+/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len` bytes.
+ * Records nothing if the index is the response's only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 {
     size_t bytes = sizeof ",\"index\":0}" - 1;

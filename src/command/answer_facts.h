@@ -33,7 +33,8 @@ struct answer_facts {
     uint64_t index_bytes; /* The length of the `,"index":N}` at the end of the JSON. */
     struct span next; /* If the response is a partial list, the command line for the next page. */
 
-    /* The response is an order if `order`, its ID, is not empty. */
+    /* `order` is the order's ID if the response describes an order, and is empty otherwise.
+     * `customer` is that order's customer. */
     struct span order, customer;
     uint64_t order_state; /* enum fact_order_state */
     uint64_t expires_ms;  /* In ms since 1970, or 0 if the order does not expire. */
@@ -45,8 +46,8 @@ struct answer_facts {
          * fields. */
         offer_bytes;
 
-    /* These are used only between nodes, for the parts of struct answer that the frame format of
-     * older versions cannot carry. */
+    /* These members carry parts of struct answer from one node to another, because the frame format
+     * of older versions has no room for those parts. */
     struct span fields, message;
     uint64_t index, reason;
 };

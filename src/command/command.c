@@ -190,7 +190,8 @@ static int check_args(const struct command_def *def, struct error *e)
                 return error_set(e, ERR_BADARG, "two arguments are called '%s'", a->name);
             }
         }
-        /* The common --dry-run only undoes transactions, so a node command may define its own. */
+        /* The common option --dry-run applies only to transaction commands, so a node command may
+         * define its own option with that name. */
         bool own_dry_run = def->kind == COMMAND_NODE && strcmp(a->name, "dry-run") == 0;
         if (a->option && !own_dry_run && command_option_reserved(span_of(a->name))) {
             return error_set(e, ERR_BADARG, "--%s is reserved for a common option", a->name);
@@ -259,8 +260,9 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if built-in commands from version `since` were first released without a `guest`
- * declaration, so that their copies in stored policies inherit the current one. */
+/* Returns true if the built-in commands that version `since` introduced had no `guest` declaration
+ * at the time. A copy of such a command in a stored policy inherits the built-in command's current
+ * declaration. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;

@@ -40,8 +40,8 @@ const char *access_name(int level);
 int access_parse(struct span name); /* Returns -1 for an unknown name. */
 
 /* The staff roles in ascending order (see permission.h). STAFF_UNSET means that a user has no role,
- * or that a command declares none. Only a command or a route can have STAFF_NONE, which no role
- * reaches. */
+ * or that a command declares none. STAFF_NONE marks a command or a route that no staff role may
+ * use; a user never has it. */
 enum staff_role { STAFF_UNSET, STAFF_DOOR, STAFF_CASHIER, STAFF_MANAGER, STAFF_NONE };
 const char *staff_role_name(int role);  /* `role` must not be STAFF_UNSET. */
 int staff_role_parse(struct span name); /* Returns -1 for an unknown name. */
@@ -74,7 +74,7 @@ struct guest_def {
     char *contact;     /* The argument that receives the guest's validated contact details. */
     int access;        /* The access level that the guest has for this command. */
     bool held;         /* The guest's order must be a hold. */
-    bool reserves;     /* The requested seats count toward the limits of the guest's address. */
+    bool reserves;     /* The requested seats count toward the limits for the guest's IP address. */
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
     bool has_form;     /* The shop shows a form for the command. */
@@ -86,12 +86,13 @@ struct command_def {
     char *name, *group, *summary, *example;
     char **aliases; /* A NULL-terminated list. */
     /* For help, OpenAPI and the manual. Each of these may be NULL. */
-    char *since;              /* The version of Usher that introduced the command. */
-    char *description;        /* Paragraphs, separated by empty lines. */
-    char *response;           /* A type expression; see lua/node/api/schema.lua. */
-    char *errors[ERR_COUNT_]; /* For each error code, when the command returns it. */
-    bool console_only;        /* The command needs a terminal, so OpenAPI omits it. */
-    char *plugin;             /* The plugin that defines the command, or NULL. */
+    char *since;       /* The version of Usher that introduced the command. */
+    char *description; /* Paragraphs, separated by empty lines. */
+    char *response;    /* A type expression; see lua/node/api/schema.lua. */
+    /* For each error code, a text that says when the command returns that error. */
+    char *errors[ERR_COUNT_];
+    bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
+    char *plugin;      /* The plugin that defines the command, or NULL. */
     int kind, access, read;
     int staff_role;       /* The declared enum staff_role. Use command_staff_role() for checks. */
     struct arg_def *args; /* The positional arguments, followed by the options. */
@@ -111,9 +112,10 @@ bool command_option_reserved(struct span name);
  * same name and kind. registry_add() returns ERR_CONFLICT if the name belongs to a command of the
  * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid.
  *
- * Two kinds of command never conflict. A built-in command that was added after the first release is
- * hidden by a user's command with the same name. A plugin's command hides only built-in commands
- * from version 0.3.0 or later, and is hidden by all others. */
+ * In two cases, one command hides the other instead of causing a conflict:
+ * - A user's command hides a built-in command that was added after the first release.
+ * - A plugin's command hides a built-in command from version 0.3.0 or later. Any other command
+ *   hides the plugin's. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
@@ -132,7 +134,8 @@ uint64_t registry_changes(const struct registry *r);
 /* Returns the command name or alias that is most similar to `name`, for a "did you mean" hint, or
  * NULL. */
 const char *registry_nearest(const struct registry *r, struct span name);
-/* These two list the visible commands, sorted by name. */
+/* registry_count() returns the number of visible commands, and registry_at() returns the i-th of
+ * them, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
 /* Returns whether `word` is `--request` or `--request=ID`. The caller must not check arguments
@@ -142,15 +145,17 @@ bool command_names_request(struct span word);
 void command_usage(const struct command_def *def, struct buf *out);
 /* Appends the definition as a JSON object, for help, completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);
-/* Like command_json(), but without the description, the response and the errors. It is for callers
- * that read a definition once per call. */
+/* Like command_json(), but omits the description, the response and the errors. This is cheaper for
+ * code that reads the definition again for every request. */
 void command_brief_json(const struct command_def *def, struct buf *out);
 
 /* One argument value of a parsed request. Its syntax is valid, but it has not been looked up in the
  * store. Its memory belongs to the `struct call`. */
 struct call_value {
     const struct arg_def *def;
-    struct span text; /* A flag is "true". A choice is spelled as in the definition. */
+    /* The value as text. For a flag it is "true", and for a choice it is spelled as in the
+     * definition. */
+    struct span text;
     /* An int, money, a duration in ms, or a bool. For a time, use call_time_ms(). */
     int64_t number;
     bool plain; /* The seat is a bare label, so it needs no seat_word_parse(). */
@@ -167,7 +172,8 @@ static inline int64_t call_time_ms(const struct call_value *v, uint64_t now_ms)
 }
 struct call {
     const struct command_def *def;
-    struct call_value *values; /* In definition order, one for each repetition. */
+    /* In the order of the definition. A repeated argument has several values. */
+    struct call_value *values;
     size_t values_count;
     struct span request; /* The value of --request. It may be empty. */
     bool dry_run;

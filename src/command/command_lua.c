@@ -91,8 +91,9 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
     }
 }
 
-/* Copies a list of strings into a NULL-terminated array. *to is set first, so that an error leaks
- * nothing. */
+/* Copies the list of strings at stack index `list` into a new NULL-terminated array in *to. *to is
+ * set before the strings are copied, so that an error leaks nothing. `what` names the list in error
+ * messages. */
 static void text_list(lua_State *L, int list, char ***to, const char *what)
 {
     if (lua_type(L, list) != LUA_TTABLE) {
@@ -113,8 +114,8 @@ static void text_list(lua_State *L, int list, char ***to, const char *what)
     }
 }
 
-/* Returns the field `name` as converted by `parse`, or `otherwise` if it is absent. Raises an error
- * if `parse` returns -1. */
+/* Reads the string field `name` of the table at `t`, and returns the enum value that `parse` gives
+ * for it. Returns `otherwise` if the field is absent. Raises an error if `parse` returns -1. */
 static int word_member(lua_State *L, int t, const char *name, int (*parse)(struct span),
                        int otherwise)
 {
@@ -197,7 +198,8 @@ static bool read_complete(lua_State *L, int t, const char *what)
     return type == LUA_TFUNCTION;
 }
 
-/* Reads everything about an argument except its name from the table at `t`. */
+/* Reads everything about an argument except its name from the table at `t`. `type_at` is the
+ * position of the argument's type in that table. */
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
     static const char *const keys[] = { "help",    "default",  "meta",    "many",     "pairs",
@@ -290,10 +292,10 @@ static const struct arg_def *find_arg(const struct command_def *def, const char 
     return NULL;
 }
 
-/* Validates guest.customer, guest.order or guest.contact. `key` is which of them, and `name` is its
- * value, which may be NULL. Raises an error unless it names a non-repeating argument of this type.
- * The order argument must be listed in guest.args, and the other two must not be, because the shop
- * supplies their values. */
+/* Validates guest.customer, guest.order or guest.contact. `key` is the field's name, and `name` is
+ * its value, which may be NULL. Raises an error unless the value names a non-repeating argument of
+ * type `type`. The order argument must be listed in guest.args. The customer and contact arguments
+ * must not be listed, because the shop supplies their values. */
 static void check_special_arg(lua_State *L, const struct command_def *def, const char *key,
                               const char *name, int type)
 {

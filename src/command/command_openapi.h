@@ -1,5 +1,6 @@
-/* Generates the OpenAPI document of a registry. The document is built by lua/node/api/openapi.lua.
- * The work has two steps, so that the slow one can run outside the event loop. */
+/* Generates the OpenAPI document for the commands of a registry, with lua/node/api/openapi.lua.
+ * Collecting the input and building the document are separate steps, so that the slow build can run
+ * outside the event loop. */
 #ifndef USHER_COMMAND_COMMAND_OPENAPI_H
 #define USHER_COMMAND_COMMAND_OPENAPI_H
 

@@ -126,8 +126,9 @@ static bool name_is(struct span given, const char *name)
     return i == given.len && name[i] == 0;
 }
 
-/* Gets an option's value: `inlined`, the text after '=', if there is one, and otherwise the next
- * argument. */
+/* Sets *value to the value of the option `name`. If the option was written as --name=VALUE,
+ * `inlined` holds that value. Otherwise this consumes the next argument, and fails if there is
+ * none. */
 static int option_value(struct parse *p, struct span name, struct span inlined, struct span *value)
 {
     if (inlined.data != NULL) {
@@ -236,7 +237,8 @@ static int min_index_option(struct parse *p, struct span inlined)
     return 0;
 }
 
-/* Parses one of the options that every command has. Sets *known to false for any other option. */
+/* Parses an option that all commands share, such as --request or --dry-run. Sets *known to false if
+ * `name` is not such an option. `inlined` is the text after '=', if any. */
 static int common_option(struct parse *p, struct span name, struct span inlined, bool *known)
 {
     const struct command_def *def = p->def;
@@ -361,8 +363,8 @@ static void put_default(struct parse *p, const struct arg_def *def)
     (void)arg_check(def, v, NULL); /* The default was validated with the definition. */
 }
 
-/* Appends the defaults of the omitted positional arguments and then the options, in definition
- * order. Fails if a required argument is missing. */
+/* Completes the call's values: appends the defaults of the omitted positional arguments, followed
+ * by the options in definition order. Fails if a required argument is missing. */
 static int finish_values(struct parse *p)
 {
     struct call *c = p->call;

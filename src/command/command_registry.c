@@ -50,8 +50,9 @@ struct registry {
     uint64_t changes;
 };
 
-/* Users cannot define a command with the name of one from the first release by accident. They may,
- * however, have used the name of any later command before it existed. */
+/* A user's command that has the name of a command from the first release is a deliberate override.
+ * The name of a later built-in command may be a coincidence, because the user may have chosen it
+ * before that command existed. */
 #define FIRST_RELEASE          "0.1.0"
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
@@ -272,9 +273,9 @@ static int check_names(const struct registry *r, const struct command_def *def, 
 }
 
 /* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
- * command that it replaces, or NULL. A policy's copy of a later built-in command has no `since`,
- * and gets the lower priority RANK_YIELDS. If the copy declares aliases, it counts as the user's
- * own command. */
+ * command that `def` replaces, or NULL. If a policy contains a copy of a built-in command that was
+ * added after the first release, the copy has no `since` and gets the lower priority RANK_YIELDS. A
+ * copy that declares aliases counts as the user's own command. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
@@ -288,10 +289,11 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
-/* Gives `def` the staff role of the built-in command that it replaces, unless it declares a role or
- * another access level. Without `since`, a command that has the name of a newer built-in one may be
- * unrelated to it, and inherits nothing. Neither does an admin command, because an older copy of it
- * lacks the checks that limit what a role may do with it. */
+/* Gives `def` the staff role of the built-in command that it replaces, unless `def` declares its
+ * own role or a different access level. Two kinds of command inherit nothing. One is a command
+ * without `since` whose name matches a built-in command from 0.3.0 or later, because the two may be
+ * unrelated. The other is an admin command, because an older copy lacks the checks that restrict
+ * staff roles. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
     bool related = def->since != NULL || guest_declaration_is_inherited(built_in->since);

@@ -1,5 +1,6 @@
-/* Identifies the secret values in a request without parsing it, because invalid requests and those
- * of commands that no longer exist are shown too. */
+/* Identifies the secret values in a request, so that they can be masked. It does not parse the
+ * request, because logs also show invalid requests and requests for commands that no longer
+ * exist. */
 #include "command/command_secret.h"
 
 #include <strings.h>
@@ -16,8 +17,8 @@ static const char *const secret_commands[] = {
     "codes", "search", "set-price-list", "preview-prices"
 };
 
-/* Returns true if `command`, with or without its qualifier, is one whose arguments contain
- * secrets. */
+/* Returns true if the arguments of `command` contain secrets. The name may have the prefix
+ * "usher:". */
 static bool is_secret_command(struct span command)
 {
     size_t skip = sizeof QUALIFIER - 1;

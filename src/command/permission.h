@@ -8,8 +8,8 @@
 
 #include "command/request.h"
 
-/* Returns the lowest staff role that may run a command, or STAFF_NONE. It is the declared role, or
- * else follows from the command's access level and kind. */
+/* Returns the lowest staff role that may run a command, or STAFF_NONE if no role may. If the
+ * command declares no role, the role is derived from its access level and kind. */
 int command_staff_role(const struct command_def *def);
 /* Returns whether the user has the access level `access`, or a role of at least `staff_role`. */
 bool user_meets(const struct policy_user *user, int access, int staff_role);
@@ -18,9 +18,10 @@ bool user_may_run(const struct policy_user *user, const struct command_def *def)
  * anonymous user, or ERR_NOPERM. */
 int user_check_command(const struct policy_user *user, const struct command_def *def,
                        struct error *e);
-/* Returns the access level that decides what a permitted command shows to the user, such as drafts.
- * It is client for door staff, operator for the other roles, and otherwise the user's own. Lua code
- * sees this level. It must not decide whether the user may run something. */
+/* Returns the access level that determines which data the user may see, such as draft events. The
+ * level is `client` for door staff and `operator` for other staff. A user without a staff role
+ * keeps their own level. Lua code sees this level. Never use it to decide whether the user may run
+ * a command. */
 int user_nearest_level(const struct policy_user *user);
 
 #endif

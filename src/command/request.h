@@ -57,9 +57,9 @@ struct request {
     request_cb cb;
     void *arg;
     uint64_t client; /* The ID of the connection or task, for monitoring and cancellation. */
-    /* Points to the highest log index in the responses of the request's session, and must stay
-     * valid until `cb` is called. The service updates it, and never serves the session a local read
-     * from an older state. If it is NULL, a local read may use any state. */
+    /* Points to the highest log index that the request's session has seen in a response, and must
+     * stay valid until `cb` is called. The service updates the index, and never serves the session
+     * a local read from an older state. If the pointer is NULL, a local read may use any state. */
     uint64_t *seen_index;
     /* output() receives what a node command prints while it runs. `kind` is "out", "progress",
      * "live", "change" or "columns". If `output` is set, a node command has no deadline. If it is
