@@ -67,11 +67,11 @@ const char *policy_name(const struct policy *p);
  * data. */
 bool policy_exhausted(struct policy *p);
 
-/* Loads the enabled plugins of `s`, including their commands, unless the VM already has this
- * generation (see plugin_store.h) and `reload` is false. Returns whether it loaded them. Plugins
- * stay loaded when the policy changes. */
+/* Loads the enabled plugins of `s`, including their commands. Does nothing if `reload` is false and
+ * the installed plugins have not changed since the last load (see plugins_generation()). Returns
+ * whether it loaded them. Plugins stay loaded when the policy changes. */
 bool policy_load_plugins(struct policy *p, const struct store *s, bool reload);
-/* Returns the generation of the loaded plugins. */
+/* Returns the value that plugins_generation() had when the VM's plugins were loaded. */
 uint64_t policy_plugins_generation(const struct policy *p);
 /* Returns the name of the first enabled plugin that failed to load and sets *why, or returns NULL.
  * The hooks and rules of such a plugin fail, so that nothing is sold without them. */
@@ -90,8 +90,8 @@ struct policy_response {
     struct buf json;  /* On success, the response as JSON text. */
     struct buf facts; /* Structured facts about `json` or `fields` (see command/answer_facts.h). */
     uint64_t index;   /* On success, the log index of the state that the response shows. */
-    /* IDs of the orders in the response, for the stored result of the request. They may be
-     * empty. */
+    /* The IDs of up to two orders in the response. They are stored with the request's result, so
+     * that a retry gets the same orders. Each may be empty. */
     struct span order, order2;
     bool wrote; /* True if the call recorded effects. */
 };
@@ -124,9 +124,10 @@ typedef bool policy_transaction_cb(void *arg, const char *command, struct span e
 /* Expires up to `most` holds that are due, and continues one waiting list that was too long to
  * serve in the transaction that freed its seats. A hold expires even if its `expire` hook fails.
  *
- * Each step is a transaction in the open group. `cb` receives its command name and effects for the
- * log, and returns whether there is time for another. Returns the number of transactions. A result
- * of 0 although work was due means that memory ran out, and the caller should retry later. */
+ * Each step is a transaction in the store's open group (see store_group_begin()). `cb` receives the
+ * transaction's command name and effects for the log, and returns whether there is time for
+ * another. Returns the number of transactions. If the result is 0 although work was due, memory ran
+ * out, and the caller should retry later. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg);
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to

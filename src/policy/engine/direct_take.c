@@ -3,8 +3,9 @@
  * tables, strings and objects for that costs more than the booking itself, so this file calls the C
  * code of tx:take directly. Rules, price functions and hooks run as usual.
  *
- * The Lua code remains the definition. It handles every other call, including one with an argument
- * whose name this file does not know, and all calls if the command may have been overridden.
+ * The Lua code still defines the behavior. It handles every other call, such as a call with an
+ * argument that this file does not know. It handles all calls if the command may have been
+ * overridden.
  *
  * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
 #include "policy/engine/engine.h"
@@ -56,7 +57,8 @@ enum argument_role {
     ROLE_UNPAID,
 };
 
-/* Returns the role of the argument with this name and type, or ROLE_UNKNOWN. */
+/* Returns what an argument of `book` or `hold` is for, based on its name and type, or
+ * ROLE_UNKNOWN. */
 static enum argument_role role_of(const struct arg_def *arg)
 {
     static const struct {
@@ -78,8 +80,8 @@ static enum argument_role role_of(const struct arg_def *arg)
     return ROLE_UNKNOWN;
 }
 
-/* Returns the roles of the command's arguments. They are cached, so a booking compares no argument
- * names. */
+/* Returns an array with the enum argument_role of each of the command's arguments. The array is
+ * cached, so that a booking does not have to compare argument names. */
 static const uint8_t *roles_of(struct direct_command *cache, const struct command_def *def)
 {
     if (cache->def != def) {
@@ -117,8 +119,8 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     }
 }
 
-/* Fills `d` from the current call, and returns true, if it is a simple built-in `hold` or `book`
- * that can skip its Lua code. */
+/* Returns true if the current call is a simple built-in `hold` or `book` that can skip its Lua
+ * code. In that case, `d` is filled with the order to create. */
 static bool read_call(lua_State *L, struct direct_call *d)
 {
     struct policy *p = vm_of(L);

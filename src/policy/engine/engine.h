@@ -54,7 +54,8 @@ struct policy_engine {
     /* Selects whose `expire` or `tick` hook runs next: 0 for the policy's, and n for that of the
      * nth plugin that has the hook. */
     size_t hook_turn;
-    /* The key of the partly served waiting list that was continued last. */
+    /* The key of the unfinished round (a pass over one waiting list) that was continued most
+     * recently. */
     char round[KV_KEY_BYTES_MAX];
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */

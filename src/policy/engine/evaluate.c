@@ -52,7 +52,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
     if (lua_isnil(L, -3) && lua_type(L, -2) == LUA_TSTRING) {
         return raise_returned_rejection(L);
     }
-    /* The command meant to reject the request, so its effects must not stay. */
+    /* The results are malformed, but the command evidently meant to reject the request. Raise an
+     * error so that its effects are undone. */
     if (lua_isnil(L, -3) && !lua_isnil(L, -2)) {
         return luaL_error(
             L,
@@ -69,8 +70,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    /* The node that forwarded the request took it for a transaction command, but on this node a
-     * script defines a command with that name. */
+    /* The node that forwarded the request knows this name as a transaction command, but on this
+     * node a script defines a node command with that name. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
         return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
@@ -171,7 +172,8 @@ void policy_response_free(struct policy_response *a)
 
 /* ---- Responses to repeated requests ---------------------------------------------------------- */
 
-/* Writes a response from the current state of the orders that the stored result names. */
+/* Writes the response to a repeated request. The stored result `r` of the original request names up
+ * to two orders, and the response shows them in their current state. */
 static void put_stored_result(const struct policy *p, struct store *s, const struct result *r,
                               struct policy_response *out)
 {

@@ -44,7 +44,8 @@ static int refund_expired_order(lua_State *L)
 
 static int refund_entry(lua_State *L) { return engine_catch_errors(L, refund_expired_order); }
 
-/* Returns true if the order that is being expired has ended, and money had been paid for it. */
+/* Returns true if the order that is being expired is no longer held or booked, and has payments
+ * that have not been refunded. */
 static bool is_partly_paid(struct policy *p)
 {
     const struct order *o = store_order(p->store, expiring_id(p));
@@ -63,7 +64,8 @@ static void refund_payments(struct policy *p)
     p->active.hooks = hooks;
 }
 
-/* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
+/* Completes the expiry of an order: runs the `expire` hooks, records a refund of any payments, and
+ * offers the seats to the waiting lists. */
 static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index)
 {
     struct policy_response out;

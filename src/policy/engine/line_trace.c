@@ -17,14 +17,16 @@ struct line_trace {
     struct policy *p;
     bool builtins;
     uint64_t stop, steps;
-    uint64_t decided; /* The last step before the search for alternative seats, if `searching`. */
+    /* If `searching` is set, the last step before the search for alternative seats began. */
+    uint64_t decided;
     bool searching;
     bool entered;     /* A Lua function has been called, and its first line comes next. */
     bool used_random; /* The request has used a random number. */
     int (*random)(lua_State *L, uint64_t *out); /* The VM's own source of random numbers. */
     struct buf query, answer;
     struct buf files; /* The names of the files that have run, each followed by a NUL. */
-    struct buf json;  /* The result, which has an open list of steps until line_trace_json(). */
+    /* The result as JSON. Its list of steps is not closed until line_trace_json(). */
+    struct buf json;
 };
 
 /* Returns the file name of a frame whose `source` is filled in. */
@@ -39,7 +41,7 @@ static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *fram
 
 /* ---- Answering a query ---- */
 
-/* Appends {name, value} to the list below the value on top of the stack. [-1, +0] */
+/* Pops a value, and appends {name, value} to the list that is then on top of the stack. [-1, +0] */
 static void append_variable(lua_State *L, const char *name)
 {
     lua_createtable(L, 2, 0);

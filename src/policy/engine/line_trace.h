@@ -7,12 +7,12 @@
 
 #include "policy/policy.h"
 
-/* Further lines still run, but are not recorded. */
+/* The most lines that a trace records. Further lines still run. */
 #define LINE_TRACE_STEPS_MAX 200000
 
 struct line_trace_options {
     bool builtins;     /* Also record the lines of the engine and of the built-in commands. */
-    uint64_t stop;     /* The step, from 1, before which the request is aborted, or 0 for none. */
+    uint64_t stop;     /* Abort the request before this step, counted from 1. 0 means never. */
     struct span query; /* The JSON query to answer at that step. It is copied. */
 };
 

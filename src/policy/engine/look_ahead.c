@@ -6,7 +6,8 @@
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 
-/* Arguments prefetched per call. A long list of seats would evict the data of the other calls. */
+/* The most arguments to prefetch per call. A long list of seats would evict the data of the other
+ * calls from the CPU cache. */
 #define VALUES_MAX 8
 
 /* Adds the lookups for one call's arguments to `list`. `*ev` caches the most recently named event,

@@ -157,7 +157,8 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    /* Without a request, keep the name, because it is read only after several calls. */
+    /* Only a new request clears the name of the plugin that failed. Background work, such as
+     * expiry, reads that name only after several calls. */
     if (call != NULL) {
         p->plugins.failed[0] = 0;
     }

@@ -1,16 +1,17 @@
 /* The policy's once-a-minute work (policy_tick()).
  *
- * The `tick` hook runs first, and house seats that are due are released. Then the waiting list of
- * each event with free places is served, because a sales window may have opened, a cooldown may
- * have ended, or a new policy may allow what the old one rejected. All steps depend only on the
- * state, so it is harmless if a new leader repeats them within the same minute. */
+ * The `tick` hook runs first, and house seats (seats that the venue withholds from sale) are
+ * released if they are due. Then the waiting list of each event with free places is served, because
+ * a sales window may have opened, a cooldown may have ended, or a new policy may allow what the old
+ * one rejected. All steps depend only on the state, so it is harmless if a new leader repeats them
+ * within the same minute. */
 #include <string.h>
 
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
 
 #define WAIT_PREFIX        "wait:"
-/* The keys of lua/engine/house_seats.lua. */
+/* The prefix of the keys under which lua/engine/house_seats.lua stores its data. */
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
@@ -67,8 +68,9 @@ struct tick_args {
     void *arg;
 };
 
-/* Runs one transaction: the `tick` hook and the release of house seats if `ev` is NULL, otherwise
- * that event's waiting list. Returns whether there is time for another. */
+/* Runs one transaction of the once-a-minute work. If `ev` is NULL, it calls the `tick` hooks and
+ * releases the house seats that are due. Otherwise it serves that event's waiting list. Returns
+ * whether there is time for another transaction. */
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
                                  const struct event *ev)
 {

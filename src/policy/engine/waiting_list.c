@@ -132,13 +132,14 @@ bool waiting_find_round(struct policy *p, const struct store *s)
     return engine->round_len > 0;
 }
 
-/* Returns the key that marks the partly served waiting list that is being continued. */
+/* Returns the key under which the position of the current round (a pass over one waiting list) is
+ * stored. */
 static struct span round_key(struct policy *p)
 {
     return span_make(engine_of(p)->round, engine_of(p)->round_len);
 }
 
-/* Returns the event whose partly served waiting list is being continued, or NULL if it was
+/* Returns the event whose waiting list the current round is serving, or NULL if the event was
  * removed. */
 static const struct event *round_event(struct policy *p)
 {

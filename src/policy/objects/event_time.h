@@ -9,7 +9,8 @@ struct event_time {
     bool known;       /* The event has a valid `start`. The other fields are set only then. */
     int64_t start_ms; /* Milliseconds since 1970. */
     int64_t end_ms;   /* The start plus the attribute `duration` in minutes, or plus three hours. */
-    /* The event's time zone, or "" if it has none that can be loaded. */
+    /* The name of the event's time zone, or "" if the event has none or the zone cannot be
+     * loaded. */
     char zone[TIME_ZONE_NAME_BYTES];
     int32_t offset_s; /* The zone's offset at the start, in seconds east of UTC. */
 };

@@ -19,9 +19,10 @@ struct object {
     uint8_t id_len;
     uint32_t event;  /* The event's number. */
     uint32_t number; /* The seat, row or area number. Places mark areas with PLACE_AREA. */
-    uint32_t count;  /* For a place, the number of tickets. */
-    int64_t price;   /* For a place, its total price. */
-    char id[];       /* For an order, its ID. For a plugin's `tx`, the plugin's name. */
+    /* For a place (a seat or part of a standing area in an order), the number of tickets. */
+    uint32_t count;
+    int64_t price; /* For a place, its total price. */
+    char id[];     /* For an order, its ID. For a plugin's `tx`, the plugin's name. */
 };
 
 void object_push_event(lua_State *L, const struct event *ev);

@@ -6,7 +6,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes the order that has a seat, or nil. */
+/* Pushes the order that holds or has booked the seat, or nil. */
 static void push_order_of(lua_State *L, const struct event *ev, uint32_t seat)
 {
     const struct order *order = store_seat_order(vm_store(L), ev, seat);

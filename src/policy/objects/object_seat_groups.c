@@ -43,9 +43,10 @@ static int by_size(const void *a, const void *b)
     return x->table < y->table ? -1 : x->table > y->table;
 }
 
-/* Returns an array with each table's position in the result of event:tables (from 1, smallest
- * first), or 0 if it is filtered out. Sets `*found` to the number of matching tables. The memory is
- * userdata, so an error cannot leak it. [-0, +2] */
+/* Ranks the chart's seating tables by size for event:tables. Returns an array with each table's
+ * rank, where 1 is the smallest. The rank is 0 if the table has fewer than `min` seats, or if
+ * `free_only` is set and one of its seats is not free. Sets `*found` to the number of ranked
+ * tables. The memory is userdata, so an error cannot leak it. [-0, +2] */
 static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_only, lua_Integer min,
                              int *found)
 {

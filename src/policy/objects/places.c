@@ -516,8 +516,9 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
     return span_eq(a->type[i], b->type[k]);
 }
 
-/* Subtracts the matching places of `other` from place `i` of `out`. left[k] is the count of other's
- * place k that is still unmatched. If `typed`, the ticket types must match too. */
+/* Subtracts the matching places of `other` from place `i` of `out`. left[k] is the number of
+ * tickets in place k of `other` that are still unmatched. If `typed` is true, the ticket types must
+ * match too. */
 static void subtract_matches(struct places *out, uint32_t i, const struct places *other,
                              uint32_t *left, bool typed)
 {

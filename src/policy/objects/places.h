@@ -59,9 +59,9 @@ struct place_list {
     uint64_t last;  /* The event and number of the last place, as one sort key. */
     bool script;    /* The labels came from a script, so a missing event is a script error. */
 };
-/* Appends the places that the seat argument `word` denotes. It is looked up in `ev` or, if that is
- * NULL, in the order `o`. `plain` means that it is a bare label, which needs no parsing. [-0,
- * +0] */
+/* Appends to `list` the places that the seat argument `word` denotes. Its label is looked up in the
+ * event `ev` or, if `ev` is NULL, in the order `o`. `plain` means that `word` is a bare label,
+ * which needs no parsing. [-0, +0] */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o);
 

@@ -173,7 +173,8 @@ static void push_name(lua_State *L, const char *name)
     luaL_gsub(L, name, "-", "_");
 }
 
-/* Sets the last positional argument to an empty list if it is repeatable and was omitted. */
+/* If the last positional argument is repeatable and was omitted, sets it to an empty list in the
+ * `req` table on top of the stack. */
 static void push_empty_lists(lua_State *L, const struct call *call)
 {
     const struct arg_def *many = NULL;

@@ -15,8 +15,8 @@ bool user_is_plugin(const struct policy_user *user)
            strcmp(user->roles[0], PLUGIN_ROLE) == 0;
 }
 
-/* Enters the object that comes next, and advances to the value of its member `key`. Returns false
- * if there is no such object or member. */
+/* Reads the start of the next JSON object, and advances the scanner to the value of the member
+ * `key`. Returns false if the next value is not an object or has no such member. */
 static bool enter_member(struct json_scan *scan, const char *key)
 {
     struct span skipped;
@@ -62,7 +62,8 @@ static bool declares(struct span record, const struct registry *r, const struct 
 }
 
 /* Returns whether `def` is one of the built-in commands that implement a plugin's `ctx` object (its
- * jobs and keys). Every plugin may call them, because they reach only its own data. */
+ * jobs and keys). Every plugin may call these commands, because they access only the calling
+ * plugin's data. */
 static bool serves_context(const struct registry *r, const struct command_def *def)
 {
     static const char *const names[] = { COMMAND_QUALIFIER "enqueue",

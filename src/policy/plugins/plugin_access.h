@@ -1,5 +1,6 @@
-/* Decides which commands a plugin's jobs, routes and timers may call. They run as the user
- * plugin:NAME. The decision uses the store, so the leader repeats it for a forwarded request. */
+/* Decides which commands a plugin's jobs, routes and timers may call. Such calls run as the user
+ * plugin:NAME. The decision depends on the store, so the leader checks a forwarded request
+ * again. */
 #ifndef USHER_POLICY_PLUGIN_ACCESS_H
 #define USHER_POLICY_PLUGIN_ACCESS_H
 
@@ -14,9 +15,10 @@
 bool user_is_plugin(const struct policy_user *user);
 /* Returns whether a record from plugin_record() is that of an enabled plugin. */
 bool plugin_record_enabled(struct span record);
-/* Returns 0 if the plugin of this user is enabled and may call the command, or else ERR_NOPERM. It
- * may call its own commands, those for its jobs and keys, and those in `needs.commands` that do not
- * need admin access. */
+/* Returns 0 if the plugin that `user` represents is enabled and may call the command, and
+ * ERR_NOPERM otherwise. A plugin may call its own commands and the built-in commands that manage
+ * its jobs and keys. It may also call the commands listed in its `needs.commands`, unless they
+ * require admin access. */
 int plugin_check_call(const struct store *s, const struct registry *r,
                       const struct policy_user *user, const struct command_def *def,
                       struct error *e);

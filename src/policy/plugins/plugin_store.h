@@ -34,8 +34,8 @@ void plugins_push(lua_State *L, const struct store *s, bool with_files);
  * stored. [-0, +1] MAY_RAISE */
 void plugin_push_files(lua_State *L, const struct store *s, struct span name, int64_t revision);
 
-/* Returns whether the binary contains a plugin with this name, and appends its files to `bundle`
- * (see policy_bundle_add()) unless that is NULL. */
+/* Returns whether the binary contains a plugin with this name. If it does and `bundle` is not NULL,
+ * appends the plugin's files to `bundle` (see policy_bundle_add()). */
 bool plugin_shipped(struct span name, struct buf *bundle);
 
 #endif

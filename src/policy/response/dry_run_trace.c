@@ -29,7 +29,8 @@ void trace_put(lua_State *L, struct buf *out)
     diagnostics_put(p, out);
 }
 
-/* Appends as much of `text` as fits to the string of length `n`, and returns the new length. */
+/* Appends as much of `text` as fits to the string `out`, which has length `n` and a capacity of
+ * `cap` bytes. Returns the new length. */
 static size_t append_text(char *out, size_t cap, size_t n, struct span text)
 {
     size_t len = text.len < cap - 1 - n ? text.len : cap - 1 - n;

@@ -91,10 +91,11 @@ static int push_member(lua_State *L, int table, const char *name)
 /* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
  * rejection. [-0, +0]
  *
- * A policy suggests seats in the text of `hint`, from which they are parsed. Otherwise the engine's
- * suggestion is used, unless the policy has replaced the engine's hint. That suggestion is in the
- * rejection's member `offered`: { free_nearby or possible = seats, hint = the whole hint, own_hint
- * = the policy's part of it }. */
+ * If the policy names seats in its hint, the fields are parsed from that text. Otherwise they hold
+ * the seats that the engine found, provided that the policy has not replaced the engine's hint. The
+ * engine stores its suggestion in the rejection's member `offered`. That table has the seats in
+ * `free_nearby` or `possible`, the whole hint in `hint`, and the policy's part of the hint in
+ * `own_hint`. */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;

@@ -74,7 +74,8 @@ static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 }
 
 /* Copies order IDs from a command's result table to out->order and out->order2, so that they can be
- * stored for a repeated request. It uses the member `order`, or else the first two of `orders`. */
+ * stored for a repeated request. It uses the table's member `order` or, if there is none, the first
+ * two elements of the list `orders`. */
 static void record_order_members(lua_State *L, int index, struct policy_response *out)
 {
     struct policy *p = vm_of(L);
@@ -113,9 +114,9 @@ static void reopen_object(struct buf *out)
     }
 }
 
-/* Returns whether the command's result table has its own member `index` (a log index). A value
- * above `newest` is lowered to `newest`, because the session's next read would otherwise wait until
- * the log reaches it. */
+/* Returns whether the command's result table, at stack position `index`, has its own member "index"
+ * (a log index). If that log index is above `newest`, this lowers it to `newest`, because the
+ * session's next read would otherwise wait for an entry that does not exist yet. */
 static bool has_own_index(lua_State *L, int index, uint64_t newest)
 {
     lua_pushliteral(L, "index");

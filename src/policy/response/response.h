@@ -37,11 +37,13 @@ size_t trace_text(lua_State *L, char *out, size_t cap);
 
 /* ---- The `seats` command (response_seats.c) -------------------------------------------------- */
 
-/* Marks an OBJECT_JSON, in its `number` field, whose text has the current log index as its last
+/* The value of an OBJECT_JSON's `number` field if its text has the current log index as its last
  * member. */
 #define JSON_ENDS_WITH_INDEX 1
 
-/* tx:seats_view(event[, full[, own]]) returns the state of all seats as preformatted JSON. */
+/* tx:seats_view(event[, full[, own]]) returns the state of all seats as preformatted JSON. `full`
+ * adds every seat's attributes, by row. `own` is a JSON array of seat labels, which is copied into
+ * the result. */
 int tx_seats_view(lua_State *L);
 
 #endif

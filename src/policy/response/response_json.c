@@ -161,7 +161,8 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const st
     return PUT_LITERAL(to, "}");
 }
 
-/* Writes the order's price lines. The space reserved for the previous part covers each comma. */
+/* Writes the order's price lines at `to`, and returns the position after them, or NULL if memory
+ * runs out. Each comma fits in the space that was reserved for the preceding part. */
 static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     struct order_lines lines;
@@ -238,7 +239,8 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
     return to;
 }
 
-/* Writes ,"paid":..,"balance":..[,"refund_owed":..] as of the ledger entry `last_entry`. */
+/* Writes ,"paid":..,"balance":..[,"refund_owed":..] with the amounts that the order had after the
+ * ledger entry `last_entry`. */
 static uint8_t *put_money(struct buf *out, uint8_t *to, const struct store *s,
                           const struct order *o, uint32_t last_entry)
 {

@@ -61,8 +61,8 @@ static bool is_order(const struct order *o, struct span id)
     return o != NULL && span_eq(order_id(o), id);
 }
 
-/* Returns the label of the first seat that the effect wants but cannot have, because the seat is
- * neither free nor already part of the effect's order. Returns an empty span if there is none. */
+/* Returns the label of the effect's first seat that is unavailable, that is, neither free nor
+ * already part of the effect's order. Returns an empty span if there is none. */
 static struct span find_taken_seat(struct store *s, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
@@ -139,7 +139,7 @@ static void apply_effect(lua_State *L, const struct effect *f)
     struct error e;
     error_clear(&e);
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
-    if (f->kind != EFFECT_TAKE) { /* A take never releases seats. */
+    if (f->kind != EFFECT_TAKE) { /* Creating an order never releases seats. */
         freed_record_effect(p, f);
     }
     size_t mark = store_tx_mark(s);

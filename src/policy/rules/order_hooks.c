@@ -25,8 +25,9 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* Pushes the list of places that the order at stack index `order` has lost. That is `removed`
- * unless it is NULL, and otherwise all places if the order has ended, or none. [-0, +1] */
+/* Pushes the list of places that the order at stack index `order` has lost. If `removed` is not
+ * NULL, it is that list. Otherwise an order that has ended has lost all of its places, and any
+ * other order has lost none. [-0, +1] */
 static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
@@ -87,8 +88,8 @@ static void call_hook(lua_State *L, int order, int removed, int other)
     rules_call_nested(L, lua_gettop(L) - function, 0, &p->rule_state.hook_depth);
 }
 
-/* Pushes function number `turn`, counted from 1, of those that plugins have registered for a
- * hook. */
+/* Pushes the function that the nth plugin with this hook has registered for it. `turn` is n,
+ * counted from 1. */
 static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->plugins.hooks[hook]);
@@ -120,9 +121,9 @@ static bool contains_ruleset(const struct ruleset *const *list, size_t n, const 
     return false;
 }
 
-/* Collects the order's distinct rulesets that define `hook`, and returns their number. It skips
- * a ruleset that the policy lacks, which older releases allowed, so that its orders can still end.
- */
+/* Stores in `out` the distinct rulesets of the order's events that define `hook`, and returns their
+ * number. Older releases allowed an event to use a ruleset that the policy lacks. Such a ruleset is
+ * skipped, so that the event's orders can still be released, cancelled or expired. */
 static size_t collect_rulesets(const struct policy *p, const struct store *s, enum hook hook,
                                const struct order *o, const struct ruleset *out[ORDER_HOOKS_MAX])
 {
@@ -148,8 +149,8 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
            (p->plugins.hooks_count[hook] > 0 || collect_rulesets(p, s, hook, o, sets) > 0);
 }
 
-/* Runs an order hook of the policy and the plugins with the numbers `first` to `last`. Number 0 is
- * the policy, and the plugins that have the hook count from 1. hooks_run() describes the other
+/* Runs an order hook for the participants numbered `first` to `last`. Participant 0 is the policy,
+ * and the plugins that have the hook are numbered from 1. hooks_run() describes the other
  * arguments. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)

@@ -119,7 +119,7 @@ bool charges_apply(lua_State *L, const struct places *seats)
 }
 
 /* Returns whether the events of a request, which all use the ruleset `set`, have the same charges.
- * That is so unless the ruleset has a function `shares_charges` that returns false. */
+ * The ruleset's function `shares_charges` decides. Without that function, the result is true. */
 static bool events_share_charges(lua_State *L, const struct ask *ask, const struct ruleset *set)
 {
     int top = lua_gettop(L);
@@ -241,8 +241,8 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     }
 }
 
-/* Calls charges_find() for use with pcall. Stack indexes 1 and 2 point to the ask and the
- * output. */
+/* Calls charges_find() for use with pcall. Stack index 1 points to the request's struct ask, and
+ * index 2 to the output. */
 static int find_entry(lua_State *L)
 {
     charges_find(L, lua_touserdata(L, 1), lua_touserdata(L, 2));

@@ -4,9 +4,9 @@
 
 #include "policy/vm/vm_values.h"
 
-/* Returns whether an order that is created now belongs to the requesting client. It does not if a
- * hook creates it, or if it is for a customer on a waiting list. Such orders do not get the
- * request's answers. */
+/* Returns whether an order that is created now is the one that the client requested. The result is
+ * false if a hook creates the order, or if the order is for a customer on a waiting list
+ * (p->with_codes). Such orders do not get the request's checkout answers. */
 static bool acts_for_request(const struct policy *p)
 {
     return p->call != NULL && !p->with_codes && p->rule_state.hook_depth == 0;

@@ -16,8 +16,9 @@
 
 /* ---- Attributing the budget to rules ---- */
 
-/* Adds the instructions used since the last call to the cost of the running rule. If the list of
- * costs is full, the rule replaces the cheapest entry, provided that it has used more. */
+/* Adds the instructions used since the last call to the cost of the running rule. If the rule is
+ * not in the list of costs and the list is full, the rule replaces the cheapest entry, but only if
+ * it has used more instructions than that entry. */
 static void charge_running_rule(struct policy *p)
 {
     struct rule_costs *c = &p->rule_state.costs;
@@ -258,8 +259,8 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return each * all->place[i].count;
 }
 
-/* Gives the `ask` table at this stack index, which describes the request to rules, its Lua methods,
- * unless it already has them. */
+/* Adds the Lua methods to the table at stack index `ask`, which describes the request to rules.
+ * Does nothing if the table already has them. */
 static void add_ask_methods(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
@@ -291,8 +292,8 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     return total;
 }
 
-/* Calls rules_price() with the ask at stack index 1 and the places at index 2, for use with
- * pcall. */
+/* Calls rules_price() for use with pcall. Stack index 1 is the table that describes the request,
+ * and index 2 points to the places. */
 static int price_entry(lua_State *L)
 {
     (void)rules_price(L, 1, lua_touserdata(L, 2));

@@ -24,7 +24,8 @@ struct ask {
     /* For VERB_WAIT, the event at which `size` places are wanted. */
     const struct event *wait_event;
     lua_Integer size;
-    /* The request is a swap that has already been applied, so no seat becomes free. */
+    /* The request is a swap between two orders. The swap has already been applied, and none of its
+     * seats becomes free. */
     bool exchange;
 };
 
@@ -61,7 +62,8 @@ bool rules_overbook(lua_State *L, const struct places *seats);
 /* Evaluates the rules and pushes the rejection, or nil. If `traced` is true, a dry run reports each
  * rule's result. Set it for the actual request, but not for the candidates of a search. [-0, +1] */
 void rules_try(lua_State *L, int ask, bool traced);
-/* Evaluates the rules and raises any rejection, with an alternative if there is one. [-0, +0] */
+/* Evaluates the rules. If one rejects the request, raises that rejection and includes alternative
+ * seats if any are found. [-0, +0] */
 void rules_enforce(lua_State *L, int ask);
 /* Evaluates the `seat` rules for one candidate seat of a search. Pushes whether the seat is allowed
  * and, if it is not, the name of the rule that rejects it. [-0, +2] */
@@ -93,10 +95,10 @@ int charges_order_total(lua_State *L);
 
 /* Returns whether any of the places belongs to an event with charges. */
 bool charges_apply(lua_State *L, const struct places *seats);
-/* Finds the charges for an ask whose seats are already priced. If all events share a ruleset and
- * any price list, those charges apply to the whole order. Otherwise each event is charged like a
- * separate order, so that a seat at one event cannot earn a discount at another. A `charges`
- * function may raise a rejection. [-0, +0] */
+/* Finds the charges for a request whose seats are already priced. If all of its events use the same
+ * ruleset, and the same price list if they have one, the charges apply to the whole order.
+ * Otherwise each event is charged like a separate order, so that a seat at one event cannot earn a
+ * discount at another. A `charges` function may raise a rejection. [-0, +0] */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
 /* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
@@ -107,9 +109,9 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
  * plugin. HOOK_BOOKED follows if a take or a confirm has booked the order. Errors propagate.
  *
  * `removed` lists the places that the order lost. NULL means none, or all of them if the order has
- * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
- * customer of a transferred order), or 0. The extra argument of the release and cancel hooks is the
- * order that remains, which this function determines. [-0, +0] */
+ * ended. `other` is the stack index of an extra argument for the hook (the new order of a split, or
+ * the previous customer of a transferred order), or 0. For the release and cancel hooks, this
+ * function ignores `other` and passes the order that has the remaining places. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Like hooks_run(), but runs only the policy's hook if `turn` is 0, or else only that of the nth
  * plugin that has the hook. [-0, +0] */
@@ -133,15 +135,16 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
 /* Makes limited-use codes available again after an order has lost places, if the policy counts
  * their uses (lua/engine/code_uses.lua). The order's hook normally does this. Call this function
- * only before a hook that may fail and be undone while the order's change remains. [-0, +0] */
+ * only before a hook whose failure does not undo the change to the order, because the codes would
+ * otherwise stay in use. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from` without running the split hook. If the
- * same call then releases or cancels `to`, that hook receives `from` as the order that remains.
- * Does not raise. */
+ * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order
+ * that has the remaining places. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
-/* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
- * method's own. If an error is raised, all of these effects are undone, even if the script catches
- * it. */
+/* Calls `f`, the body of a `tx` method, and returns its number of results. The method may run
+ * hooks, which apply further effects. If an error is raised, the effects of the method and of its
+ * hooks are all undone, even if the script catches the error. */
 int hooks_atomic(lua_State *L, lua_CFunction f);
 
 /* ---- Effects (do_effect.c) ------------------------------------------------------------------- */

@@ -12,7 +12,8 @@
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 
-/* An upper bound for the encoded size of one ticket or of the ticket state, without the door. */
+/* An upper bound for the encoded size of one ticket or of the order's ticket state. It excludes the
+ * name of the door at which a ticket was scanned. */
 #define ROW_BYTES_MAX 64
 
 /* Returns the order if it is booked and has ticket codes, and NULL otherwise. */
@@ -68,8 +69,9 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     lua_pop(L, 3);
 }
 
-/* Creates (if `present` is true) or deletes the keys that lead to the booked order `id` from the
- * other orders that issued its tickets (T3). Does nothing if the order is not booked. [-0, +0] */
+/* Creates (if `present` is true) or deletes the index keys for the booked order `id`. There is one
+ * key for each other order that issued some of its tickets, so that a ticket can be found from its
+ * code (T3). Does nothing if the order is not booked. [-0, +0] */
 static void set_holder_keys(lua_State *L, struct span id, bool present)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -122,8 +124,8 @@ static bool put_scanned_last(struct tickets *all)
 }
 
 /* Prepares a booked order for the effect `f`. It stores the tickets' identities, so that their
- * codes survive a change of places, and deletes the keys that lead to this order from other orders.
- * [-0, +0] */
+ * codes stay valid when the places change. It also deletes the order's index keys (see
+ * set_holder_keys()), which the caller creates again afterwards. [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -215,7 +217,8 @@ int tx_reissue(lua_State *L)
                    order_status_name(o->status));
     }
     vm_push_span(L, order_id(o));
-    /* The tickets change as in a transfer to another customer, but the transfer is not applied. */
+    /* Replace the ticket codes as for a transfer to another customer, but do not apply the
+     * transfer. */
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, -1) };
     tickets_apply_effect(L, &f, NULL);
     object_push_order(L, f.id);

@@ -10,8 +10,8 @@
 /* Returns whether the effect changes the places or the customer of a booked order that has ticket
  * codes. Does not raise. */
 bool tickets_affected_by(const struct store *s, const struct effect *f);
-/* Applies such an effect with `apply`, together with the effects that update the tickets. If an
- * error is raised, all of them are undone. [-0, +0] */
+/* Applies an effect for which tickets_affected_by() is true by calling `apply`, and updates the
+ * order's tickets. If an error is raised, all of these changes are undone. [-0, +0] */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f));
 

@@ -33,7 +33,7 @@
 #include "policy/search/search.h"
 #include "policy/vm/vm_values.h"
 
-/* The `tries` option also limits the `seat` rules, to this many seats per try. */
+/* The `tries` option also limits how many seats the `seat` rules check: this many for each try. */
 #define BEST_SEATS_PER_TRY 32
 
 /* Adds the event at `index` to the search. All events must have the same chart. */
@@ -74,8 +74,9 @@ static void read_events(struct search *s, int index)
     s->returned_events = s->events;
 }
 
-/* Initializes s->seat. A seat is open if it is free, or released by the request, at all events. It
- * is eligible if it also has the requested category. [-0, +1] */
+/* Initializes the seat flags in s->seat. A seat gets SEAT_OPEN if, at every event, it is free or
+ * the request releases it. It also gets SEAT_OK if it has the requested `category`, where -1 means
+ * any. [-0, +1] */
 static void read_seats(struct search *s, int64_t category)
 {
     lua_State *L = s->L;
@@ -175,9 +176,10 @@ static void read_types(struct search *s)
     s->types = types;
 }
 
-/* Reads the argument table at stack index 2 into the search, and returns `orphans` (-1 if unset). A
- * rule could modify the table, so its values are copied to the stack: 3 events, 4 leaves, 5 score,
- * 6 category, 7 also, 8 customer, 9 order and 10 types. */
+/* Reads the argument table of tx:best, at stack index 2, into the search. Returns the option
+ * `orphans` (whether single free seats may be left), or -1 if it is not set. A rule could modify
+ * the table, so its values are copied to the stack: 3 events, 4 leaves, 5 score, 6 category, 7
+ * also, 8 customer, 9 order and 10 types. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -238,7 +240,7 @@ static int read_arguments(struct search *s)
     return orphans;
 }
 
-/* Returns the order that owns one of the seats that the request gives up (s->leaves), or NULL if
+/* Returns the order that owns one of the seats that the request releases (s->leaves), or NULL if
  * there is none. */
 static const struct order *order_of_leaves(const struct search *s)
 {

@@ -6,10 +6,11 @@
 #include "policy/rules/rules.h"
 #include "policy/search/best_order.h"
 
-/* Events in one search, such as the legs of a journey, which all get the same seats. */
+/* The most events in one search. All of them get the same seats, as for the legs of a journey. */
 #define BEST_EVENTS_MAX 32
 
-/* Flags per seat: it is eligible, it is free, and the `seat` rules have checked it. */
+/* The flags of a seat. SEAT_OK: it may be chosen. SEAT_OPEN: it is free. SEAT_CHECKED: the `seat`
+ * rules have checked it. */
 enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_CHECKED = 4 };
 
 struct search {
@@ -27,7 +28,7 @@ struct search {
     bool accessible_seen;     /* A wheelchair or companion seat was skipped. */
     bool split;               /* The party may be split into groups. */
     bool single_seen;         /* Some block would have left a single seat. */
-    int ask;                  /* Stack index of the ask for the `seat` rules. */
+    int ask; /* Stack index of the table that describes the request to the `seat` rules. */
     /* Stack indexes of the score function and of the list of {score, block bytes}, or 0 if there is
      * no function. */
     int score, scored;
@@ -61,9 +62,9 @@ void best_push_block(const struct search *s);
 /* Evaluates the candidate s->block, or only scores it if there is a score function. Returns true if
  * the search is over. */
 bool best_try(struct search *s);
-/* Finishes a tier of the search. With a score function, this evaluates the collected candidates
- * from the highest score down. `ended` says that the search is already over. Returns true if
- * `ended` is true or a block was found. */
+/* Finishes one tier (stage) of the search. If there is a score function, this evaluates the
+ * collected candidates from the highest score down. `ended` means that the search is already over.
+ * Returns true if `ended` is true or a block was found. */
 bool best_finish_tier(struct search *s, bool ended);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);

@@ -91,7 +91,8 @@ static void count_rejection(struct search *s)
         lua_replace(L, s->denial);
     }
     push_member(L, "rule");
-    /* Rules always give their name, so this came from the price function. */
+    /* A rule's rejection always includes the rule's name, so this rejection came from the price
+     * function. */
     if (lua_isnil(L, -1)) {
         lua_pushliteral(L, "price");
     }
@@ -99,8 +100,8 @@ static void count_rejection(struct search *s)
 }
 
 /* Returns whether the rejection on top of the stack has the code BADARG, which a price function
- * uses for an invalid ticket type. The search ignores it for seats without a type, because the
- * command may still assign one. */
+ * uses for an invalid ticket type. The search ignores such a rejection if the seats have no ticket
+ * types, because the command may still assign them. */
 static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
@@ -168,8 +169,8 @@ void best_push_block(const struct search *s)
 }
 
 /* Calls the score function and saves the candidate with its score. The seats are saved as a byte
- * string, because the function may modify the list that it receives. Like rules, it cannot have
- * effects. */
+ * string, because the score function may modify the list that it receives. Like a rule, the score
+ * function cannot change the state. */
 static void score_block(struct search *s)
 {
     lua_State *L = s->L;

@@ -11,7 +11,7 @@ enum best_by {
     BEST_FRONT, /* Front rows first, from the middle outwards. This is the default. */
     BEST_BACK,  /* Back rows first. */
     BEST_FOCAL, /* Closest to a focal point first. */
-    BEST_TIGHT  /* The runs with the fewest seats left over first. */
+    BEST_TIGHT  /* The smallest run of free seats that fits the party comes first. */
 };
 
 struct best_order {
@@ -28,8 +28,8 @@ struct best_block {
 };
 
 /* Returns the rank of a block within its row, where lower is better. Blocks are compared by their
- * total distance from the row's middle, then by the position of their most central seat (left
- * first), and finally the block further right wins. */
+ * total distance from the row's middle. In a tie, the block whose most central seat is further left
+ * wins. If that is equal too, the block that starts further right wins. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
 /* Computes the sort keys for the block of `n` seats that begins at `start` in row `r`. The block
  * lies in a run of `run_len` free seats. */

@@ -108,8 +108,9 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a
     }
 }
 
-/* Finds the row's best block with a key above `*after`, and updates `*after` to its key. Returns
- * false if there are no more. */
+/* Finds the row's next best block, which is the one with the lowest rank above `*after`. Sets
+ * `*best` to the block's first seat and `*after` to its rank. Returns false if there are no more
+ * blocks. */
 static bool next_block(struct search *s, const struct chart_row *row, enum singles singles,
                        uint64_t *after, uint32_t *best)
 {
@@ -204,9 +205,9 @@ static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t en
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* Returns how many of the `left` people who still need a seat to put into a run of `run_len` free
- * seats, which may be 0. No person may end up sitting alone. If `tidy` is true, the run must not be
- * left with exactly one free seat. */
+/* Returns how many of the `left` people who still need a seat should sit in a run of `run_len` free
+ * seats. The result may be 0, because no person may end up sitting alone. If `tidy` is true, the
+ * run must not be left with exactly one free seat. */
 static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
 {
     uint32_t n = run_len < left ? run_len : left;
@@ -216,9 +217,8 @@ static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
     return n >= 2 ? n : 0;
 }
 
-/* Assigns free seats in this row to groups of the party, of which `seated` people already have
- * seats. Returns the new number of people seated. If `tidy` is true, it leaves no single free
- * seat. */
+/* Assigns the row's free seats to groups of the party. `seated` is the number of people who already
+ * have seats, and the result is the new number. If `tidy` is true, no single free seat is left. */
 static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated, bool tidy)
 {
     uint32_t at = row->first, end;
@@ -272,8 +272,9 @@ static bool try_all_parts(struct search *s, int orphans)
     return false;
 }
 
-/* Tries the blocks that leave a single seat. Rules may allow single seats only at ends, so those
- * blocks come first. Otherwise rejected blocks could use up the limit on tries. */
+/* Tries the blocks that leave a single free seat, and returns true if the search is over. Rules may
+ * allow a single seat only at an aisle or the end of a row, so those blocks come first. Otherwise
+ * rejected blocks could use up the limit on tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {

@@ -23,7 +23,8 @@
 struct view {
     const struct store *store;
     const struct event *ev;
-    /* Sorted by event and number if longer than 16. `leaves` may be NULL. */
+    /* The places that the request takes and releases. A list with more than 16 places is sorted by
+     * event and number. `leaves` may be NULL. */
     const struct places *gains, *leaves;
 };
 
@@ -76,9 +77,9 @@ static bool is_isolated(const struct view *v, const struct chart_row *row, uint3
     return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !aisles);
 }
 
-/* Returns a free seat that the request would leave without a free neighbor, or -1. If the request
- * takes `seat` (`gained` is true), this checks its neighbors, and otherwise the released seat
- * itself. `aisles` exempts seats at an aisle or row end. */
+/* Returns a free seat that the request would leave without a free neighbor, or -1. If `gained` is
+ * true, the request takes `seat`, and its neighbors are checked. Otherwise the request releases
+ * `seat`, and that seat itself is checked. `aisles` exempts seats at an aisle or row end. */
 static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained, bool aisles)
 {
     const struct chart *c = v->ev->chart;

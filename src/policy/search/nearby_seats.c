@@ -16,7 +16,8 @@
 #include "policy/search/search.h"
 #include "policy/vm/vm_values.h"
 
-/* Seats examined before giving up. This covers a few rows of a large venue in microseconds. */
+/* The search gives up after examining this many seats, which covers a few rows of a large venue in
+ * microseconds. */
 #define NEAR_SEATS_MAX  400
 #define NEAR_BLOCKS_MAX 16
 
@@ -35,7 +36,7 @@ struct near {
     uint32_t found;
 };
 
-/* Returns true if a seat is free, or is one that the request gives up. */
+/* Returns true if a seat is free or is released by the request. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     const struct near *n = arg;

@@ -384,7 +384,7 @@ static int store_plugins(lua_State *L)
 }
 
 /* Collects the effects of a transaction from policy_expire() or policy_tick(), and counts the
- * expired holds. Always returns true, which lets them continue. */
+ * expired holds. Always returns true, so that the calling function continues. */
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
@@ -422,8 +422,8 @@ static int store_expire(lua_State *L)
     return 1;
 }
 
-/* Stores a policy version, given as bundle, version, time, author and SHA-256. Returns true, or
- * nil, a message and a hint. */
+/* Implements store:record(bundle, version, now_ms, author, sha256), which stores a policy version.
+ * Returns true, or nil, a message and a hint. */
 static int store_record_policy(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -470,7 +470,8 @@ static int store_emits(lua_State *L)
     return 1;
 }
 
-/* Returns the JSON text that is stored under the key in argument 2, or nothing. */
+/* Implements store:value(key), which returns the JSON text that is stored under the key, or
+ * nothing. */
 static int store_value(lua_State *L)
 {
     struct span json;
@@ -536,8 +537,8 @@ static int store_owner(lua_State *L)
     return 2;
 }
 
-/* Returns the held and booked counts of the standing area in argument 3, at the event in argument
- * 2. */
+/* Implements store:area(event, area), which returns the numbers of held and booked places in a
+ * standing area. */
 static int store_area_use(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);

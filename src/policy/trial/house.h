@@ -38,10 +38,11 @@ __attribute__((visibility("default"))) int luaopen_usher_house(lua_State *L);
 
 /* Returns the policy of the VM at `index`. */
 struct policy *house_check_policy(lua_State *L, int index);
-/* Converts the list of strings at `index` to spans, which are valid as long as the list. [-0, +1]
- */
+/* Converts the list of strings at `index` to an array of spans, and sets *count to their number.
+ * The spans stay valid as long as the Lua list exists. [-0, +1] */
 struct span *house_check_words(lua_State *L, int index, size_t *count);
-/* Reads the user table at `index`. Its strings are valid as long as the table. [-0, +1] */
+/* Converts the user table at `index` to a struct, or returns an admin if the value is nil. The
+ * strings stay valid as long as the table exists. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index);
 /* Pushes true, the JSON and two order IDs for a success. For a rejection, pushes false, the code,
  * message, hint and fields, and whether the command is unknown. Returns the number of values. */

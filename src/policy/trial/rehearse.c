@@ -131,7 +131,8 @@ static void reload_plugins(void *arg)
     (void)policy_load_plugins(h->p, h->s, false);
 }
 
-/* Rehearses the requests from `since_ms` on. If `count` is not NULL, it only counts them there. */
+/* Replays the recorded requests from the time `since_ms` on. If `count` is not NULL, it replays
+ * nothing and only adds the number of those requests to *count. */
 static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *count,
                           struct error *e)
 {

@@ -1,4 +1,5 @@
-/* Computes the seats, money and hold time that a transaction's effects amount to. */
+/* Computes from a transaction's effects how many seats and how much money it adds, and when its
+ * hold expires. */
 #include "policy/trial/rehearse_report.h"
 
 #include <stdio.h>
@@ -67,7 +68,8 @@ static void update_totals(struct outcome_reader *o, struct span id, int64_t seat
 }
 
 /* Adds all seats and the whole price of a confirmed order to the outcome, unless they are already
- * counted. A confirmation counts in full, because rejecting it would lose the entire sale. */
+ * counted. The whole order counts, because a policy that rejected the confirmation would lose the
+ * entire sale. */
 static void count_whole_order(struct order_totals *b, struct outcome *out)
 {
     if (!b->counted) {

@@ -17,7 +17,8 @@ static void add_decision(struct tally *t, int64_t seats, int64_t money)
     t->money += money;
 }
 
-/* Counts a newly rejected request under the rule that rejects it, or else under its error code. */
+/* Counts a request that was originally granted and that the candidate policy rejects. It is counted
+ * under the name of the rejecting rule, or under the error code if there is no such rule. */
 static void count_rule(struct report *r, const struct outcome *now, const struct outcome *was)
 {
     const char *rule = now->rule[0] != 0 ? now->rule : error_wire(now->code);
@@ -67,7 +68,8 @@ static void put_verdict(struct buf *out, const char *key, const struct outcome *
     json_field_string(out, key, span_of(o->code == 0 ? "granted" : error_wire(o->code)));
 }
 
-/* Adds a request whose outcome changed to the report's examples, unless there are enough. */
+/* Adds a request whose outcome changed to the report's examples, unless the report already has
+ * REHEARSE_EXAMPLES of them. */
 static void put_example(struct report *r, struct span argv, uint64_t index,
                         const struct outcome *was, const struct outcome *now)
 {
@@ -93,8 +95,8 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     buf_put_u8(b, '}');
 }
 
-/* Adds a difference between the outcomes to the report's totals. Returns false if they are
- * equal. */
+/* Compares a request's recorded outcome `was` with its rehearsed outcome `now`, and adds any
+ * difference to the report's totals. Returns whether they differ. */
 static bool compare_decisions(struct report *r, const struct outcome *was,
                               const struct outcome *now)
 {

@@ -1,5 +1,5 @@
-/* The format in which the leader records rejected requests for rehearsals. It covers those without
- * a request ID, which are not in the log.
+/* The format in which the leader records rejected requests for rehearsals. Only requests without a
+ * request ID are recorded this way, because the others are in the log.
  *
  * A record consists of a u32 length of the rest, a u64 checksum (XXH3 of what follows), the varints
  * index, position and time in ms, a u64 digest, a u8 error code, and the length-prefixed user and

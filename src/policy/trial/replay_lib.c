@@ -22,7 +22,8 @@ struct request_replay {
     struct request_log *log;
     struct recorded_request request; /* The current request. */
     struct outcome_reader reader;
-    struct error load_error; /* Why the policy of this moment does not load, if it does not. */
+    /* The error from loading the policy that was active at this point of the log, or code 0. */
+    struct error load_error;
     size_t argc;
     struct span argv[RECORDED_ARGUMENTS_MAX];
 };
@@ -203,8 +204,8 @@ static void preset_order_ids(struct request_replay *r)
     }
 }
 
-/* Evaluates the current request, undoes its effects, and returns whether it got the recorded error
- * code, places, price and expiry time. */
+/* Evaluates the current request and undoes its effects. Returns whether the error code, places,
+ * price and expiry time are the same as in the recorded outcome. */
 static bool evaluate_request(struct request_replay *r, const struct policy_user *user)
 {
     struct state_copy *c = &r->copy;
@@ -229,8 +230,8 @@ static bool evaluate_request(struct request_replay *r, const struct policy_user 
            was.money == now.money && was.hold_ms == now.hold_ms;
 }
 
-/* Implements replay:run(user), which evaluates the current request again. Returns whether the
- * decision is the recorded one, followed by the response. */
+/* Implements replay:run(user), which evaluates the current request again. Its first result says
+ * whether the outcome matches the recorded one, and the other results are the response. */
 static int replay_run(lua_State *L)
 {
     struct request_replay *r = check_state(L);

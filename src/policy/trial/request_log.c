@@ -19,10 +19,11 @@ struct request_log {
     enum open_group group;
     uint64_t index; /* The entry that is open or comes next, or UINT64_MAX after the last one. */
     struct entry_head head;
-    uint32_t position;            /* The number of that entry's transactions that were returned. */
-    struct span effects;          /* The effects of the last request, until they are applied. */
-    struct buf rejections;        /* An array of struct rejection_record, in their order. */
-    size_t next_rejection;        /* The position in that array. */
+    uint32_t position; /* How many of the current entry's transactions the iterator has returned. */
+    struct span effects; /* The effects of the last request, until they are applied. */
+    /* The recorded rejections, as an array of struct rejection_record in log order. */
+    struct buf rejections;
+    size_t next_rejection;        /* The position in `rejections` of the next one to return. */
     uint64_t rejection_index;     /* The log index of the last rejection that was returned. */
     uint32_t rejections_at_index; /* How many returned rejections had that index. */
     struct buf scratch;

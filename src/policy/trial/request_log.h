@@ -11,13 +11,17 @@
 /* One recorded request. Its spans point into the data that request_log_open() received. */
 struct recorded_request {
     uint64_t index, time_ms;
-    bool logged; /* It is a transaction of log entry `index`, not a rejection from a file. */
+    /* True if the request is a transaction of log entry `index`, and false if it is a rejection
+     * from a file. */
+    bool logged;
     /* The request's position, from 1, among those with the same `index` and `logged`. */
     uint32_t number;
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
     struct span user, argv, effects;
-    bool rebuilt; /* The store is now in the state that the request saw, with an open group. */
+    /* The store is now in the state that the request saw, and has an open transaction group in
+     * which the request can be evaluated. */
+    bool rebuilt;
 };
 
 struct request_log_options {

@@ -122,7 +122,7 @@ static bool repeat_result(struct state_copy *c, const struct policy_user *user, 
     return true;
 }
 
-/* Stores the current call's outcome under its request ID, so that a repetition gets it too. */
+/* Stores the current call's outcome under its request ID, so that a retry gets the same outcome. */
 static void store_call_result(struct state_copy *c, const struct policy_user *user)
 {
     struct policy_response *a = &c->response;

@@ -1,5 +1,5 @@
 /* A private copy of the state, with its own policy VM, on which commands run as they would on the
- * leader. It does no I/O, so any one thread at a time may use it. */
+ * leader. It does no I/O. Any thread may use it, but only one at a time. */
 #ifndef USHER_POLICY_STATE_COPY_H
 #define USHER_POLICY_STATE_COPY_H
 

@@ -159,8 +159,8 @@ static int tx_forget(lua_State *L)
 }
 
 /* tx:forget_kept(customer, replacement) runs the `forget` hooks, in which the policy and the
- * plugins anonymize the data that they keep about a customer. Returns whether any of them found
- * such data. */
+ * plugins anonymize the data that they store about a customer. Returns whether any hook found such
+ * data. */
 static int tx_forget_kept(lua_State *L)
 {
     bool found = false;

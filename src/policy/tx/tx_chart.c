@@ -87,8 +87,9 @@ static uint8_t flag_field(lua_State *L, const char *name, int flag)
     return (uint8_t)(on ? flag : 0);
 }
 
-/* Returns the number of a section or table, creating it with `add` on first use. The Lua table at
- * index `names` maps known names to their numbers. */
+/* Returns the chart's number for the section or seating table called `name`, and creates it with
+ * `add` on first use. The Lua table at index `names` maps the names seen so far to their
+ * numbers. */
 static uint32_t find_or_add(lua_State *L, struct chart_box *box, int names, struct span name,
                             int64_t (*add)(struct chart_builder *, struct span, struct error *))
 {
@@ -141,9 +142,9 @@ static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t r
     (void)check_added(L, chart_add_seat(box->builder, &seat, &e), &e);
 }
 
-/* Adds `count` seats for the short form of a row, whose table is on top. Their labels are `name`
- * followed by a number starting at `first`. aisles = {4, 9} puts aisles after the 4th and 9th
- * seats. */
+/* Adds `count` seats to a row that gives only a number of seats instead of a list. The row's Lua
+ * table is on top of the stack. Each label is `name` followed by a number, starting at the row's
+ * field `first`. The field aisles = {4, 9} puts aisles after the 4th and 9th seats. */
 static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, struct span name,
                          lua_Integer count)
 {

@@ -17,7 +17,8 @@
 /* The instructions that are charged for each job that is listed or changed. */
 #define INSTRUCTIONS_PER_JOB 100
 
-/* Returns the store, or rejects the request if older nodes could not apply a job's effects. */
+/* Returns the store. Rejects the request if some node runs a version that is too old to support
+ * jobs. */
 static struct store *store_with_jobs(lua_State *L)
 {
     struct store *s = vm_store(L);
@@ -129,8 +130,8 @@ static void check_limits(lua_State *L, const struct job_queue *q, size_t bytes)
     p->jobs.enqueued++;
 }
 
-/* Returns the next sequence number of the current log entry. It starts at a random value, so that
- * separate clusters are unlikely to generate the same job ID. */
+/* Returns the next sequence number for a job ID in the current log entry. The sequence starts at a
+ * random value, so that separate clusters are unlikely to generate the same job ID. */
 static uint32_t next_sequence(struct policy *p)
 {
     if (p->jobs.index != store_index(p->store)) {
@@ -218,7 +219,7 @@ static enum job_state check_state(lua_State *L, int index)
     return (enum job_state)luaL_checkoption(L, index, NULL, names);
 }
 
-/* Pushes the value of the JSON text in the VM's scratch buffer. [-0, +1] */
+/* Decodes the JSON text in the VM's scratch buffer and pushes the value. [-0, +1] */
 static int push_scratch(lua_State *L)
 {
     const struct buf *text = &vm_of(L)->scratch;
@@ -229,7 +230,8 @@ static int push_scratch(lua_State *L)
     return 1;
 }
 
-/* tx:job_add(queue, data, options) is like tx:enqueue, but for any owner. */
+/* tx:job_add(queue, data, options) is like tx:enqueue, but can add a job to the queue of any plugin
+ * or of the policy. */
 static int tx_job_add(lua_State *L)
 {
     const struct job_queue q = check_queue(L, false);

@@ -121,8 +121,9 @@ void tx_open(lua_State *L, const luaL_Reg *more)
                                       search_methods,
                                       more };
     struct policy *p = vm_of(L);
-    /* Every command looks up methods, so __index is a table, which Lua searches without a function
-     * call. The fields can be that table's fallback because there is only one tx. */
+    /* Every command looks up methods, so __index is a table of the methods, which Lua searches
+     * without a function call. Fields are looked up through that table's own __index function. It
+     * does not receive the tx object, but does not need it, because there is only one. */
     lua_newtable(L);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         object_add_methods(L, lists[i]);

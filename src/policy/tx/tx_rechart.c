@@ -152,7 +152,8 @@ static void set_text(lua_State *L, const char *name, struct span text)
     lua_setfield(L, -2, name);
 }
 
-/* Appends a seat, with its new label `to` and its order, to the list `name` in the table on top. */
+/* Appends a seat to the list `name` in the result table on top of the stack. The entry has the
+ * seat's label, its new label `to` unless that is empty, and its order if it has one. */
 static void report_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
                         struct span to)
 {
@@ -174,8 +175,9 @@ static void report_seat(lua_State *L, const char *name, const struct event *ev, 
     lua_pop(L, 1);
 }
 
-/* Pushes {kept=, moved={...}, renamed={...}, lost={...}} for the seats that are not free, and
- * returns the number of lost seats. [-0, +1] */
+/* Pushes {kept=, moved={...}, renamed={...}, lost={...}}, which describes how the new chart `to`
+ * affects the seats that are not free. Returns the number of lost seats, which are those without a
+ * match in the new chart. [-0, +1] */
 static uint32_t push_changes(lua_State *L, const struct event *ev, const struct chart *to,
                              const uint32_t *mapping)
 {

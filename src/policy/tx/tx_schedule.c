@@ -13,7 +13,8 @@
 #include "sandbox/lua_json.h"
 #include "store/event_catalog.h"
 
-/* An event's position in the schedule. Both times are INT64_MAX if it has no start time. */
+/* An event's entry in the list that is sorted by start time. Both times are INT64_MAX if the event
+ * has no start time. */
 struct schedule_entry {
     int64_t start_ms, end_ms;
     uint32_t number;

@@ -25,8 +25,9 @@ void diagnostics_begin(struct policy *p)
     d->error[0] = 0;
 }
 
-/* Returns the accumulated metrics of the rule named in `cost`, adding an entry if necessary. A full
- * table is emptied first, because most of its rules then belong to earlier policies. */
+/* Returns the accumulated metrics of the rule named in `cost`, adding an entry if necessary. If the
+ * table of metrics is full, it is emptied first, because most of its entries then belong to rules
+ * of earlier policies. */
 static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost *cost)
 {
     for (size_t i = 0; i < d->totals_count; i++) {
@@ -153,7 +154,8 @@ void diagnostics_put(const struct policy *p, struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Appends `label` and as many whole lines as fit to the hint, and "..." if some do not fit. */
+/* Appends `label` to the error's hint, followed by as many whole lines of `lines` as fit. Adds
+ * "..." if some lines were left out. */
 static void add_to_hint(struct error *e, const char *label, struct span lines)
 {
     static const char more[] = " ...";

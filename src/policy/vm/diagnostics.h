@@ -8,7 +8,8 @@
 
 /* Decides what to collect for the call that is about to be evaluated. */
 void diagnostics_begin(struct policy *p);
-/* Stops collecting. If the call was a sample, its costs are added to the metrics. */
+/* Stops collecting. If this call was one of those sampled for the metrics, adds the costs of its
+ * rules to the metrics. */
 void diagnostics_end(struct policy *p);
 void diagnostics_free(struct policy *p);
 
@@ -27,8 +28,9 @@ int diagnostics_pcall(lua_State *L, int args, int results);
 
 /* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. */
 void diagnostics_put(const struct policy *p, struct buf *out);
-/* Adds the member `traceback` to a failed response. In a dry run, it also adds the callers and the
- * printed text to the hint as far as they fit, because RESP clients see no members. */
+/* Adds the member `traceback` to a failed response. In a dry run, it also adds as much of the
+ * traceback and the printed text as fits to the hint, because RESP clients do not receive an
+ * error's JSON members. */
 void diagnostics_explain(const struct policy *p, struct policy_response *out);
 
 #endif

@@ -18,8 +18,10 @@ struct line_count {
 struct line_profile {
     struct line_count slots[SLOTS], other;
     size_t used;
-    struct line_count *running; /* The line at the previous count. */
-    uint64_t epoch, spent;      /* The call and its instructions at the previous count. */
+    /* The counter of the line that was running at the previous on_count(). */
+    struct line_count *running;
+    /* The ID of the call, and the instructions it had used, at the previous on_count(). */
+    uint64_t epoch, spent;
 };
 
 /* Returns the counter of a frame's current line, adding it if necessary. */

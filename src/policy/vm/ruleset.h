@@ -46,7 +46,7 @@ extern const char *const hook_names[HOOKS];
 /* The ruleset that lua/engine/policy.lua adds to every policy, for the events of productions. */
 #define PRODUCTIONS_RULESET "usher.productions"
 
-/* What the engine needs to know about a list of rules. */
+/* A summary of the kinds of rules that a list contains. */
 struct rule_flags {
     bool verbs[VERBS]; /* For each verb, whether any rule applies to it. */
     bool seat;         /* Some rule has a `seat` function. */

@@ -39,15 +39,15 @@ struct object_cache {
     uint64_t epoch; /* Epoch of the call that last used the cache. */
 };
 
-/* The rules that have used the most instructions in the current run, for the message about an
- * exhausted budget, dry runs and metrics. Long names are truncated. */
+/* The rules that have used the most instructions in the current run. They are reported when the
+ * budget is exhausted, in dry runs and in the metrics. Long names are truncated. */
 #define RULE_COSTS_MAX 32
 struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* In `running`, `instructions` is the run's total when the rule was last started or
-         * charged. */
+        /* `running` is the rule that is running now. Its `instructions` is the run's total at the
+         * time when the rule was started or its cost was last updated. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };
@@ -78,8 +78,9 @@ struct rule_state {
     struct rule_costs costs;
 };
 
-/* The events at which the current call has released seats, whose waiting lists must be served. An
- * event beyond this limit is served the next time one of its seats is released. */
+/* The events at which the current call has released seats, so that their waiting lists must be
+ * served. If there are more events than this limit, the waiting list of each further event is
+ * served the next time one of its seats is released. */
 #define FREED_EVENTS_MAX 64
 struct freed_events {
     uint32_t event[FREED_EVENTS_MAX];
@@ -100,19 +101,21 @@ struct pregenerated_ids {
 
 /* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
-    /* `sequence` is valid for the log entry `index`, and `enqueued` for the call `epoch`. */
+    /* `sequence` is the next number for a job ID in the log entry `index`. `enqueued` counts the
+     * jobs added by the call that `epoch` identifies. */
     uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
 
-/* The latest split whose hook was skipped. A partial release of a hold starts with such a split. */
+/* The most recent split of an order for which the `split` hook was skipped. Releasing only some
+ * seats of a hold starts with such a split. */
 struct unhooked_split {
     uint64_t epoch; /* Epoch of the call that made the split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
     size_t from_len, to_len;
 };
 
-/* The codes that tx:codes currently omits. */
+/* Selects the discount and presale codes that tx:codes currently omits. */
 enum hidden_codes {
     HIDE_NO_CODES,
     HIDE_LISTED_CODES,  /* Those in the table `hidden`, even if they are stored with the order. */
@@ -188,8 +191,8 @@ struct store *vm_store(lua_State *L);
 /* Generates an ID of 65 random bits for a new order. The store rejects duplicates. */
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
 
-/* Returns the log index to report in the response: that of an existing entry, or of the entry that
- * this call writes. */
+/* Returns the log index to report in the response. It is the index of the entry that this call
+ * writes, or that of an existing entry if the call writes none. */
 static inline uint64_t vm_response_index(const struct policy *p)
 {
     return store_index_shown(p->store, p->dry_run);

@@ -1,8 +1,9 @@
 /* Reads the files of a policy or a plugin from disk and serializes them as a bundle, sorted by
  * name.
  *
- * A single file must not pull in unrelated neighbors, such as a config.lua with passwords. It
- * includes only the modules that it names, directly or indirectly, in a `require "name"`. */
+ * If the policy is a single file, the bundle includes only the modules that the file loads,
+ * directly or indirectly, with `require "name"`. Unrelated files in the same folder, such as a
+ * config.lua with passwords, must stay out. */
 #include "policy/engine/bundles/bundle_files.h"
 
 #include <ctype.h>
@@ -164,8 +165,8 @@ static int read_folder(struct files *f, struct error *e)
 
 /* ---- Reading a single file and its modules --------------------------------------------------- */
 
-/* Parses the quoted module name that follows the word `require`, starting at `at`. Returns its
- * length, or 0 if there is none. */
+/* Parses the quoted module name that follows the word `require`, starting at `at`. Sets *name to
+ * the start of the name and returns its length, or returns 0 if there is no name. */
 static size_t required_name(const char *at, const char *end, const char **name)
 {
     while (at < end && (isspace((unsigned char)*at) || *at == '(')) {

@@ -76,9 +76,9 @@ static bool history_find(const struct store *s, uint32_t version, struct history
     return false;
 }
 
-/* Writes to `out` the history record with `add` appended and the versions that are no longer
- * retained removed. A name that is too long or not UTF-8 is stored as empty. Sets out->failed if
- * memory runs out. */
+/* Writes a new policy history record to `out`. It has the entries of the versions that are still
+ * retained, followed by `add`. A name that is too long or not UTF-8 is stored as empty. Sets
+ * out->failed if memory runs out. */
 static void encode_history_with(const struct store *s, const struct history_entry *add,
                                 struct buf *out)
 {
@@ -97,8 +97,8 @@ static void encode_history_with(const struct store *s, const struct history_entr
 
 /* ---- Validating a bundle before deployment --------------------------------------------------- */
 
-/* Rejects, before deployment, command names that registry_add() would later reject on every
- * node. */
+/* Raises an error if a command of the candidate policy uses a reserved name or group. Without this
+ * check before deployment, registry_add() would later reject the command on every node. */
 static void check_commands(lua_State *L, const struct loaded_policy *candidate)
 {
     const struct registry *registry = engine_of(vm_of(L))->registry;
@@ -304,7 +304,8 @@ static void write_history(lua_State *L, const struct history_entry *h)
 
 /* tx:policy_put({["policy.lua"]=text, ...}[, author[, restored[, inspect]]]) deploys a policy and
  * returns its version. The requesting user is recorded as the author; the `author` argument applies
- * only if the user is anonymous. The function `inspect` receives the loaded policy beforehand. */
+ * only if the user is anonymous. For a rollback, `restored` is the version that is being restored.
+ * The function `inspect` is called with the loaded policy before it is deployed. */
 static int tx_policy_put(lua_State *L)
 {
     object_check_tx(L);

@@ -95,8 +95,8 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
 
 /* Copies the fields `since` and `guest` from the commands of the compiled-in `file` to their
  * overrides in the table at `to`. An override that was copied from a release before 0.3.0 lacks
- * these fields. Without `since`, it would take precedence over a user's command with the same name.
- * [-0, +0] MAY_RAISE */
+ * these fields. Without `since`, the override would take precedence over a user's command with the
+ * same name. [-0, +0] MAY_RAISE */
 static void inherit_declarations(lua_State *L, int to, const struct embed_file *file)
 {
     struct error e;

@@ -34,10 +34,11 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Copies the `guest` declaration (what shop guests may do with a command) to the command table at
- * `copy`, from the command with the same name in the table at `originals`. It does nothing if
- * `copy` has its own. It applies only to commands that were first released without a declaration,
- * because stored policies may contain copies of those. [-0, +0] */
+/* Lets a copy of a built-in command inherit the original's `guest` declaration (what shop guests
+ * may do with the command). `copy` is the stack index of the copy, and `originals` is that of a
+ * table of commands by name. Does nothing if the copy has its own declaration. Only commands that
+ * were first released without a declaration pass it on, because stored policies may contain copies
+ * of those. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
 int builtins_where(lua_State *L);

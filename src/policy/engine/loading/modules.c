@@ -108,8 +108,9 @@ static void check_module(lua_State *L, const char *name, const char *path)
     luaL_error(L, "module '%s' not found: there is no built-in module with this name", name);
 }
 
-/* The Lua function require(name). Upvalue 1 holds the loaded modules, and this function itself at
- * index 1. A light userdata marks a module that is still loading, to detect cycles. */
+/* The Lua function require(name). Upvalue 1 is the table of loaded modules, which also stores this
+ * function under the key 1. A light userdata in that table marks a module that is still loading, so
+ * that cycles are detected. */
 static int require(lua_State *L)
 {
     char path[ID_BYTES_MAX];

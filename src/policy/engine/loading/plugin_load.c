@@ -40,7 +40,8 @@ static int raise_from_plugin(lua_State *L, int status)
     if (innermost) {
         memcpy(p->plugins.failed, tx->id, (size_t)tx->id_len + 1);
     }
-    /* After these two errors no Lua value can be built, so engine_run() adds the name. */
+    /* No Lua value can be created once memory or the instruction budget has run out, so
+     * engine_run() adds the plugin's name later. */
     if (status == LUA_ERRMEM || p->sb.over) {
         p->plugins.exhausted = true;
         return lua_error(L);
@@ -104,7 +105,7 @@ static int native_new_tx(lua_State *L)
     return 1;
 }
 
-/* method(name) returns the method of the policy's `tx`, or nil. */
+/* method(name) returns the method with this name of the policy's `tx`, or nil. */
 static int native_method(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
@@ -157,7 +158,9 @@ static bool is_reserved_command(const struct registry *registry, const char *nam
             strcmp(def->group, "policy") == 0);
 }
 
-/* check_command(definition, kind[, installing]) raises an error if the command is invalid. */
+/* check_command(definition, kind[, installing]) raises an error if a plugin's command definition is
+ * invalid. If `installing` is true, it also rejects reserved names and the reserved group
+ * `policy`. */
 static int native_check_command(lua_State *L)
 {
     static const char *const kinds[] = { "transaction", "node", NULL };
@@ -220,7 +223,7 @@ struct plugins_loading {
     const struct store *store;
     lua_Integer count;   /* The number of enabled plugins. */
     lua_Integer current; /* The plugin that is being loaded, counted from 1. */
-    struct error error;  /* Why it failed to load. */
+    struct error error;  /* The reason why the current plugin failed to load. */
 };
 
 /* Returns the state of the running plugins_load() call. */

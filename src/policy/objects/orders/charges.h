@@ -14,12 +14,13 @@ struct charge {
     int32_t rate;   /* In thousandths of a percent; 0 for a fixed price. */
     uint32_t event; /* Number of the event that it applies to, or 0 for all. */
     bool per_ticket;
-    bool included;  /* It is already part of the price, like VAT, and adds nothing. */
-    bool kept;      /* It is not refundable. */
-    bool same_base; /* Its percentage applies to the same amount as the preceding charge. */
-    bool skip_free; /* It does not count tickets that cost nothing. */
-    /* It is a fixed charge per order that stayed with the order from which this one was split. Its
-     * price is 0, and it only keeps the charge from being added again. */
+    bool included;  /* The charge is already part of the price, like VAT, and adds nothing. */
+    bool kept;      /* The charge is not refundable. */
+    bool same_base; /* The percentage applies to the same amount as the preceding charge. */
+    bool skip_free; /* The charge does not count tickets that cost nothing. */
+    /* Set if this order was split from another order, and that order still pays this fixed
+     * per-order charge. The entry here has a price of 0, and only prevents the charge from being
+     * added a second time. */
     bool split_off;
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
@@ -45,11 +46,13 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Sets to 0 the fixed charges per order in `found` that the order's charges `own` mark as
- * `split_off`. */
+/* Prevents an order that was split off from paying a per-order charge a second time. `found` has
+ * the newly computed charges, and `own` has the order's stored ones. Each fixed per-order charge in
+ * `found` that `own` marks as `split_off` gets that mark and a price of 0. */
 void charges_keep_split_off(struct charges *found, const struct charges *own);
-/* Applies the difference between the policy's charges before (`previous`) and after (`after`) a
- * change of seats to the order's charges `own`. Returns whether `own` changed. */
+/* Updates an order's charges `own` after its seats have changed. `previous` and `after` are the
+ * charges that the policy computes for the old and the new seats, and only their difference is
+ * applied. Returns whether `own` changed. */
 bool charges_apply_difference(struct charges *own, const struct charges *previous,
                               const struct charges *after);
 

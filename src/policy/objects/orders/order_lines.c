@@ -6,8 +6,9 @@
 
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
-    /* A webhook renders the order as it was when it was cancelled, but the names were stored later.
-     * Use the newest version of the order. */
+    /* A webhook may pass in a copy of the order from the time of its cancellation. The names are
+     * stored later, when the event is removed, so read them from the newest version of the
+     * order. */
     const struct order *newest = store_order(s, order_id(o));
     if (newest != NULL && newest->places_count == o->places_count) {
         o = newest;
@@ -85,7 +86,8 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
 }
 
 /* Returns the ID of the event with this number, or an empty span. It searches the first `count`
- * price lines before the store, because only they know the ID of a removed event. */
+ * price lines before it searches the store, because the store no longer has the ID of a removed
+ * event. */
 static struct span find_event_id(const struct store *s, const struct order_lines *lines,
                                  uint32_t count, uint32_t event)
 {

@@ -8,7 +8,7 @@
 
 _Static_assert(TICKET_ORDER_BYTES == ORDER_ID_BYTES, "a ticket code must hold an order ID");
 
-/* The budget that reading or encrypting one ticket uses. */
+/* The number of instructions charged to the budget for reading or encrypting one ticket. */
 #define INSTRUCTIONS_PER_TICKET 20
 
 /* Returns the key that encrypts the cluster's ticket codes, or NULL below feature level 3. */

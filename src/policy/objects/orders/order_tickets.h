@@ -19,7 +19,7 @@
 
 struct ticket {
     struct ticket_id id;
-    struct place place; /* The order's entry that the ticket belongs to. */
+    struct place place; /* The seat or standing area of the order that the ticket is for. */
     int64_t scanned_ms; /* When its code was accepted at the door, or 0. */
     struct span door;   /* The door of that scan. It points into the order. */
 };
@@ -34,7 +34,8 @@ struct tickets {
 
 /* Returns whether the cluster issues ticket codes and the order can have them. Does not raise. */
 bool tickets_enabled(const struct store *s, const struct order *o);
-/* Reads the tickets of an order for which tickets_enabled() is true. [-0, +1] */
+/* Returns the tickets of an order for which tickets_enabled() is true. The result is a userdata,
+ * which is left on the stack. [-0, +1] */
 struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);

@@ -10,16 +10,17 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* The share of the budget, in percent, after which no further code is tested. The remaining codes
- * are reported as applied, so that reporting never makes a valid request exceed its budget. */
+/* No further code is tested once the request has used this percentage of its instruction budget.
+ * The remaining codes are reported as applied, so that the tests never make a valid request exceed
+ * its budget. */
 #define TRIAL_BUDGET_PERCENT 50
 
-/* The outcomes of a trial other than a price. */
+/* The special results of run_trial(), which otherwise returns a price. */
 #define OUTCOME_REJECTED (-1)
 #define OUTCOME_UNKNOWN  (-2)
 
-/* Returns whether the client gave a --code with the current request. It returns false while the
- * command acts for a customer on a waiting list. */
+/* Returns whether the client passed a discount or presale code (--code) with the current request.
+ * Returns false while the command acts for a customer on a waiting list (p->with_codes). */
 static bool has_codes(const struct policy *p)
 {
     for (size_t i = 0; p->call != NULL && !p->with_codes && i < p->call->values_count; i++) {
@@ -162,8 +163,9 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
     lua_pushvalue(L, hidden);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.hidden);
     int64_t actual = run_trial(L, ask, rules);
-    /* A code without an effect stays omitted from the later trials. If two codes each open the same
-     * presale, exactly one of them is therefore reported as applied. */
+    /* Test each code by evaluating the request without it. If the result does not change, the code
+     * is also left out when the remaining codes are tested. That way, if two codes unlock the same
+     * presale, exactly one of them is reported as applied. */
     for (size_t i = p->call->values_count; i-- > 0;) {
         const struct call_value *v = &p->call->values[i];
         if (!call_value_is_code(v)) {
@@ -208,8 +210,8 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
 }
 
 /* Changes the price of the hold `id` by the difference that the request's discount codes make. If
- * the price changes, this runs the "reseat" rules (only if `rules` is true) and hooks, because
- * policies check and count codes there. [-0, +n] */
+ * the price changes, this runs the "reseat" hooks and, if `rules` is true, the "reseat" rules,
+ * because policies check and count codes in them. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {

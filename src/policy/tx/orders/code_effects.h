@@ -9,15 +9,14 @@
  * decision about it. Call it before the request is applied. [-0, +0] */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
 
-/* Applies the request's codes to the hold `id` before it is confirmed. If they change its price,
- * the "reseat" rules (if `rules` is true) and hook run as for a move to the same seats, and the
- * price changes by the difference that the codes make. `metadata` is the request's, and may be
- * empty.
- * [-0, +0] */
+/* Applies the request's discount codes to the hold `id` before it is confirmed. The price changes
+ * by the difference that the codes make. If there is a difference, the "reseat" hook runs as if the
+ * order had moved to the same seats, and so do the "reseat" rules if `rules` is true. `metadata` is
+ * the request's metadata, and may be empty. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
-/* Returns which codes tx:codes must currently omit. The setting applies only to the call that made
- * it, because a call that runs out of budget cannot reset it. */
+/* Returns which discount and presale codes tx:codes must currently omit. A setting from an earlier
+ * call is ignored, because a call that runs out of budget cannot reset it. */
 static inline enum hidden_codes code_effects_hiding(const struct policy *p)
 {
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;

@@ -90,8 +90,9 @@ void notes_drop(lua_State *L, struct span id)
     }
 }
 
-/* If `key` has the form of an order's legacy note key, and that order already uses the storage
- * format of feature level 3, returns the order. Otherwise returns NULL. */
+/* Returns the order whose legacy note (the JSON value that held its fields below feature level 3)
+ * has this key. Returns NULL if the key belongs to no order, or if the order has not yet been
+ * converted to the storage format of level 3. */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -109,7 +110,8 @@ bool note_push_emulated(lua_State *L, struct span key)
     if (o == NULL) {
         return false;
     }
-    /* A note has the booking time only if the order has changed since then. */
+    /* The legacy JSON form includes the booking time only if the order has changed since it was
+     * booked. */
     order_note_put(empty_scratch(L), order_fields(o),
                    o->booked_ms != o->changed_ms ? o->booked_ms : 0);
     struct span note = push_copy(L, fields_built(L, &vm_of(L)->scratch));
@@ -205,8 +207,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
     bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
     int top = lua_gettop(L);
-    /* A late confirmation is a new sale, so it replaces the charges and codes of the expired hold.
-     */
+    /* Confirming a hold that has already expired (f->late) counts as a new sale, so it replaces the
+     * hold's charges and codes. */
     struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
     struct buf *patch = empty_scratch(L);
     if (sale->charges != NULL || f->late) {
@@ -239,7 +241,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     lua_settop(L, top);
 }
 
-/* The passes in which the places after a reseat are matched with those before it. */
+/* The passes in which an order's places after a move are matched with its places before the move,
+ * from the closest match to the loosest. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
 /* Returns whether place i of `after` (the order after a move) may inherit the custom data of place

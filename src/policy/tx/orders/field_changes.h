@@ -28,16 +28,17 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
 /* Raises NOMEM if the buffer has failed, and otherwise returns its contents. */
 struct span fields_built(lua_State *L, const struct buf *b);
 
-/* What a take or reseat stores in the order's fields. */
+/* The details that tx:take or tx:reseat stores in the order's fields. */
 struct sale_details {
     const struct charges *charges; /* NULL if the request was not priced. */
     const struct places *places;
 };
-/* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the charges, the request's codes and the data
- * of the places. From feature level 3 on, they are part of that effect. [-0, +0] */
+/* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the order's charges, the request's codes and
+ * the custom data of the places. From feature level 3 on, these details are stored as part of the
+ * same effect. [-0, +0] */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale);
-/* Carries custom data over a move: each place of `after` without data gets that of the place of
- * `before` which it keeps or replaces. [-0, +1] */
+/* Preserves the custom JSON data of tickets when an order moves to other seats. Each place of
+ * `after` that has no data gets the data of the corresponding place of `before`. [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before);
 /* Applies an EFFECT_GIVE, and removes the previous customer's contact details from the metadata.
  * [-0, +0] */

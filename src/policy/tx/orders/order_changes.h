@@ -9,8 +9,9 @@
 
 /* ---- Charges, codes and notes (field_changes.c, tx_codes.c) ---------------------------------- */
 
-/* Copies the note of an order from before feature level 3, except for the refunds, to an order that
- * was split off it. The store copies typed fields itself. [-0, +0] */
+/* Copies the note (the JSON value that holds an order's fields below feature level 3) of the order
+ * `from` to the order `to`, which was split off it. Refunds are not copied. From level 3 on, the
+ * store copies the fields itself. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
 /* Deletes the key-value entry that holds an order's fields below feature level 3 (its note), if
  * there is one. [-0, +0] */
@@ -18,14 +19,16 @@ void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the order's charges. [-0, +0] */
 void charges_save(lua_State *L, struct span id, const struct charges *c);
-/* Returns the value of the field ORDER_CODES for the request's codes and those of the order `o`,
- * which may be NULL. It is empty if the request has none. The stack keeps it alive. [-0, +n] */
+/* Encodes the request's codes, together with those already stored in the order `o`, as a value of
+ * the field ORDER_CODES. `o` may be NULL. The result is empty if the request has no codes. It
+ * points into a value that is left on the stack. [-0, +n] */
 struct span codes_encode(lua_State *L, const struct order *o);
 
 /* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
 
-/* Saves an order's booking time below feature level 3. Call this before changing the order, because
- * until then the booking time is the time of its last change. [-0, +0] */
+/* Saves an order's booking time if the feature level is below 3. Call this before changing the
+ * order. Unless it has been saved, the booking time is read from the time of the order's last
+ * change. [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's value before a cancellation, from which the refund is computed. */
@@ -45,16 +48,18 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
-/* Moves the places `want` to the front of the order's entries if their ticket types require it, and
- * returns their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
+/* Reorders the order's entries so that a partial release or split removes exactly the places
+ * `want`, with the right ticket types. Returns the total price of those places. Raises NOTFOUND for
+ * a ticket type that the order lacks. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
-/* Rewrites the order's places in a different order, or with different ticket types and prices, as a
- * reseat without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
+/* Replaces the order's list of places with `all`, which has the same places in another sequence or
+ * with other ticket types and prices. It is applied as a reseat without rules or pricing. The
+ * ticket types in `all` are given by number. [-0, +0] */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
 
-/* Sets the order's price, unless it already has it. [-0, +0] */
+/* Sets the order's price. Records no effect if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price);
 /* Returns the order's price minus the prices of its places, that is, its charges plus any manual
  * adjustment. */
@@ -62,8 +67,8 @@ int64_t price_excluding_places(const struct order *o);
 /* Returns the manual adjustment (tx:amend): the part of the price that neither places nor charges
  * explain. */
 int64_t price_adjustment(lua_State *L, const struct order *o);
-/* Returns the lowest total that a change may leave: 0, or the previous total if an older release
- * left it negative. */
+/* Returns the lowest total price that an order may have after a change. That is 0, unless an older
+ * release left the order with a negative total `before`. */
 static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
 
 /* The prices and charges that a set of places would have in a new sale. */
@@ -100,8 +105,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
 /* Divides a total evenly among the tickets of these places. Raises BADARG if it is out of range. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total);
 
-/* Carries the paid prices over from `before` to `after` in a move, for events that have no price
- * function. */
+/* Copies the prices that the customer paid from the old places `before` to the new places `after`
+ * when an order moves. This applies only to events that have no price function. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before);
 
 #endif

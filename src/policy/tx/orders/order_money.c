@@ -152,8 +152,8 @@ static int newest_payment_first(const void *a, const void *b)
     return (x->payment < y->payment) - (x->payment > y->payment);
 }
 
-/* Returns the item for the payment with this ledger serial number, and appends a zeroed one if the
- * list lacks it. The list must have space for it. */
+/* Returns the amounts in `shares` for the payment whose ledger serial number is `payment`. If the
+ * list has no item for that payment, appends a zeroed one. The list must have space for it. */
 static struct payment_share *share_of(struct payment_shares *shares, uint32_t payment)
 {
     for (uint32_t i = shares->count; i-- > 0;) {
@@ -177,8 +177,8 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     struct payment_shares *shares =
         lua_newuserdatauv(L, sizeof *shares + most * sizeof shares->list[0], 0);
     shares->count = 0;
-    /* Entries store running totals, so the amount that an entry adds to its payment is its totals
-     * minus those of the preceding entry. */
+    /* Ledger entries store the order's running totals. The amount by which one entry changes a
+     * payment is therefore the entry's totals minus those of the preceding entry. */
     struct payment_share *later = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
@@ -196,7 +196,8 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     return shares;
 }
 
-/* Returns how much more the order has paid than it costs, which may be negative. */
+/* Returns the amount that was paid for the order beyond its price. It is negative if part of the
+ * price is unpaid. */
 static int64_t surplus_of(const struct store *s, struct span id)
 {
     const struct order *o = order_in_ledger(s, id);
@@ -241,8 +242,8 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
             continue;
         }
         (void)copy_method(L, &f);
-        /* Record the refund as completed only if this payment has no outstanding refund, because
-         * the ledger would count it toward that one first. */
+        /* Record the refund as completed only if no earlier refund of this payment is still owed,
+         * because the ledger would apply the amount to the earlier refund first. */
         if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
                                 (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
             f.code = LEDGER_REFUND;

@@ -23,13 +23,13 @@ static inline bool money_has_ledger(const struct store *s)
 }
 /* Raises CONFLICT below feature level 3. */
 void money_need_ledger(lua_State *L);
-/* Returns the payment method on top of the stack, and copies it to index `anchor` to keep it alive.
- */
+/* Returns the payment method on top of the stack. Copies the string to stack index `anchor` to keep
+ * it alive. */
 struct span money_read_method(lua_State *L, int anchor);
-/* Returns the booking time of an import, which is on top of the stack. */
+/* Returns the original booking time of an imported order, which is on top of the stack. */
 uint64_t money_read_date(lua_State *L);
-/* Raises an error if the payment details contradict each other or cannot be recorded. `held` says
- * that the order is a hold, which may not have any. */
+/* Raises an error if the payment details contradict each other or cannot be recorded. `held` means
+ * that the order is a hold, which must not have payment details. */
 void money_check_details(lua_State *L, const struct payment_details *details, bool held);
 
 /* Returns an EFFECT_LEDGER of this kind for the order, with the current user filled in. */
@@ -47,10 +47,11 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
-/* Transfers what the order has paid beyond its price, up to `most`, to the order `to`. */
+/* Transfers the amount that was paid for the order `id` beyond its price to the order `to`. It
+ * transfers no more than `most`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
-/* Divides the money between an order and the order `part` that was split off it. The original order
- * keeps as much as it costs. */
+/* Divides the payments between the order `id` and the order `part` that was split off it. The
+ * original order keeps up to its own price, and `part` gets the surplus. */
 void money_divide(lua_State *L, struct span id, struct span part);
 
 /* Records the order's new price in the ledger, and refunds whatever was paid beyond it. The refund
@@ -78,8 +79,8 @@ struct payment_shares {
 struct payment_shares *money_shares(lua_State *L, uint32_t newest);
 
 /* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
- * it does so even if the policy has no hooks, because the ledger can reject a change after it was
- * applied to the order. */
+ * this function undoes them even if the policy has no hooks, because the ledger can reject a change
+ * that has already been applied to the order. */
 int money_atomic(lua_State *L, lua_CFunction f);
 /* Pushes the ledger entry with this serial as a table (tx_ledger.c). [-0, +1] */
 void money_push_entry(lua_State *L, uint32_t serial);

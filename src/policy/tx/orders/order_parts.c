@@ -42,8 +42,8 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
     from->price -= to->price;
 }
 
-/* Selects the entries for the k-th requested place. Returns how many of its tickets the order
- * lacks. */
+/* Selects the order's entries that supply the k-th requested place. Returns the number of requested
+ * tickets that the order does not have. */
 static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];

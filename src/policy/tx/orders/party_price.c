@@ -1,5 +1,5 @@
-/* Reprices an order after its seats change. New prices are written as a reseat that changes nothing
- * else, which every release can read. */
+/* Reprices an order after its seats change. New prices are written as a reseat effect that changes
+ * nothing else, because every version of Usher can read that effect. */
 #include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
@@ -221,9 +221,10 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     lua_settop(L, top);
 }
 
-/* After a split, removes the fixed per-order charges from the new order `part` if they still apply
- * to the original order `id`, so that they are not paid twice. From feature level 3, they remain as
- * markers with the price 0, so that a later move does not add them again. */
+/* Keeps fixed per-order charges from being paid twice after a split. Each such charge that still
+ * applies to the original order `id` is removed from the new order `part`. From feature level 3 on,
+ * the charge stays in `part` as a marker with a price of 0, so that a later move does not add it
+ * again. */
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);

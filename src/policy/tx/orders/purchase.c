@@ -6,8 +6,8 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* These limits bound the size of the field, because a cancellation must never fail. Further seats
- * are not listed, and further refunds are merged into the last one. */
+/* These limits bound the size of an order's `refunds` field, because a cancellation must never
+ * fail. Further seats are not listed, and further refunds are merged into the last one. */
 #define SEATS_LISTED_MAX 100
 #define REFUNDS_MAX      200
 
@@ -67,8 +67,9 @@ static uint32_t count_seats(struct span list)
 }
 
 /* Appends the encoded `earlier` refunds and then the new `refund`, which covers `seats` places, to
- * `out`. To limit the size, the new refund loses its list of seats beyond SEATS_LISTED_MAX in
- * total, and is merged with the last one beyond REFUNDS_MAX. */
+ * `out`. Two limits bound the size. If the refunds would list more than SEATS_LISTED_MAX seats in
+ * total, the new refund lists none. If there would be more than REFUNDS_MAX refunds, the new refund
+ * is merged with the last one. */
 static void put_refunds(struct buf *out, struct span earlier, struct order_row *refund,
                         uint32_t seats)
 {

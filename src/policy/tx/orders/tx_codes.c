@@ -123,10 +123,10 @@ static int tx_codes(lua_State *L)
     return 1;
 }
 
-/* tx:with_codes(list|nil[, since]) replaces the request's codes until it is called with nil. It is
- * used when one command fulfills another customer's waiting list entry, and `since` tells the rules
- * when that wait began. It also hides the command's user, so that waiting customers do not inherit
- * a box office's exemptions. */
+/* tx:with_codes(list|nil[, since]) replaces the request's discount and presale codes until it is
+ * called with nil. A command uses it while it serves another customer's waiting list entry. `since`
+ * tells the rules when that customer started waiting. The command's user is hidden in the meantime,
+ * so that waiting customers do not inherit a box office's exemptions. */
 static int tx_with_codes(lua_State *L)
 {
     struct policy *p = vm_of(L);

@@ -24,7 +24,8 @@ static struct span replace_with_scratch(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Reads the value on top of the stack into column i. The stack keeps its text alive. [-1, +1] */
+/* Reads the value on top of the stack into column `i` of `row`. If the column is text or JSON,
+ * `row` points into a string that is left on the stack. [-1, +1] */
 static void read_column(lua_State *L, const struct order_column *column, struct order_row *row,
                         unsigned i)
 {
@@ -56,7 +57,8 @@ static void check_column_names(lua_State *L, int index, const struct order_field
     }
 }
 
-/* Replaces the row on top of the stack with its encoding, and returns that. [-1, +1] */
+/* Encodes the Lua value on top of the stack as one row of the order field `tag`. Replaces the value
+ * with the encoded string, and returns that string. [-1, +1] */
 static struct span encode_row(lua_State *L, enum order_field tag)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -132,7 +134,8 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
     }
 }
 
-/* Pushes and returns the encoding of the value at `index`, for the order at index 2. [-0, +1] */
+/* Encodes the Lua value at `index` as the field `tag` of the order at stack index 2. Returns the
+ * encoding, and pushes the value that keeps it alive. [-0, +1] */
 static struct span push_encoded(lua_State *L, int index, enum order_field tag)
 {
     const struct order *o = object_order(L, 2);
@@ -215,8 +218,9 @@ static int tx_set_contact(lua_State *L)
     return 1;
 }
 
-/* tx:set_answers(order, order_answers, ticket_answers) replaces the answers and returns the order.
- * An argument that is nil leaves those answers unchanged. */
+/* tx:set_answers(order, order_answers, ticket_answers) replaces the buyer's answers to the checkout
+ * questions, and returns the order. If an argument is nil, the corresponding answers stay
+ * unchanged. */
 static int tx_set_answers(lua_State *L)
 {
     object_check_tx(L);

@@ -99,8 +99,8 @@ static void begin_change(lua_State *L, struct span id)
 }
 
 /* Detects a repeated payment or refund. Returns the serial number of the order's newest ledger
- * entry of this kind with the request's reference, or 0. It also finds a payment that was
- * transferred to this order. */
+ * entry that has this `kind` and the request's reference, or 0 if there is none. For a payment that
+ * was transferred from another order, it returns the serial number of the original payment. */
 static uint32_t find_reference(lua_State *L, const struct money_request *r, enum ledger_kind kind)
 {
     struct ledger_entry entry;
@@ -172,8 +172,8 @@ static int do_pay(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-/* Returns the total paid and owed amounts of all payments or, unless `payment` is 0, only of the
- * payment with that serial number. */
+/* Sums the amounts in `shares` that count as paid and that must still be refunded. If `payment` is
+ * not 0, only the payment with that serial number is included. */
 static struct payment_share sum_shares(const struct payment_shares *shares, uint32_t payment)
 {
     struct payment_share sum = { 0 };
@@ -186,9 +186,10 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
     return sum;
 }
 
-/* Validates the amount of a refund, which defaults to what is owed to the customer. Rejects the
- * request if there is no amount or it exceeds the payments in `sum`. Returns the part of the amount
- * that pays refunds which were already owed. */
+/* Validates r->amount, the amount to refund, which defaults to the refunds that the customer is
+ * still owed. Rejects the request if there is nothing to refund, or if the amount exceeds the
+ * payments in `sum`. Returns the part of the amount that settles refunds which were already
+ * owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
     int64_t owed = r->owed ? 0 : sum.owed;
@@ -208,7 +209,7 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
     return r->amount < owed ? r->amount : owed;
 }
 
-/* Removes up to `available` from *left, and returns how much it removed. */
+/* Subtracts `available` from *left, but not below 0, and returns the amount that was subtracted. */
 static int64_t take_amount(int64_t *left, int64_t available)
 {
     int64_t amount = *left < available ? *left : available;
@@ -306,7 +307,8 @@ struct page_request {
     bool owed;
 };
 
-/* Returns the serial of the next entry that the page lists, or 0. */
+/* Returns the serial number of the first ledger entry after `after` that matches the filters of
+ * `r`, or 0 if there is none. */
 static uint32_t next_listed(const struct store *s, const struct page_request *r, uint32_t after)
 {
     struct ledger_entry entry;
@@ -322,8 +324,8 @@ static uint32_t next_listed(const struct store *s, const struct page_request *r,
     return after;
 }
 
-/* tx:ledger_page{from=, to=, after=, limit=, owed=} returns a list of entries, and the `after` of
- * the next page if there is one. */
+/* tx:ledger_page{from=, to=, after=, limit=, owed=} returns one page of ledger entries. If there
+ * are more, it also returns the value to pass as `after` for the next page. */
 static int tx_ledger_page(lua_State *L)
 {
     static const char *const names[] = { "from", "to", "limit", "after", "owed", NULL };
@@ -364,8 +366,9 @@ static int tx_ledger_page(lua_State *L)
 }
 
 /* tx:waive(order, amount[, to]) waives up to `amount` of the fees that the venue kept when the
- * order was cancelled, and returns the amount waived. The money first pays the balance of the order
- * `to`, and the rest is recorded as a refund that is owed. */
+ * order was cancelled, and returns the amount waived. If the order `to` is given, the waived money
+ * first pays that order's unpaid balance. The rest is recorded as a refund that the customer is
+ * owed. */
 static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);

@@ -129,8 +129,8 @@ static enum hook hook_for_status(int status)
     }
 }
 
-/* Returns the places that the order had `before` and no longer has, or NULL if there are no hooks
- * to pass them to. [-0, +1 or 0] */
+/* Returns the places of the list `before` that the order `id` no longer has. Only hooks need them,
+ * so it returns NULL if there are no hooks. [-0, +1 or 0] */
 static const struct places *lost_places(lua_State *L, struct span id, const struct places *before)
 {
     if (!vm_of(L)->active.hooks) {
@@ -171,8 +171,9 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order that has lost some of its places. Below feature level 3, no ledger can record
- * an unpaid balance, so a booking's new price is capped at `price`, which is what was paid. */
+/* Reprices an order that has lost some of its places. `price` is its previous price. Below feature
+ * level 3 there is no ledger to record an unpaid balance, so a booking's new price must not exceed
+ * the price that was paid. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
                                  int64_t adjustment)
 {
@@ -231,8 +232,8 @@ static int do_finish(lua_State *L)
 
 static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
-/* Evaluates the "split" rules, if any, for one of the two resulting orders. If they reject it,
- * pushes the rejection and returns true. [-0, +1 or 0] */
+/* Evaluates the "split" rules, if any, for `id`, which is one of the two orders that result from a
+ * split. If a rule rejects that order, pushes the rejection and returns true. [-0, +1 or 0] */
 static bool push_split_rejection(lua_State *L, struct span id)
 {
     bool judge, price;

@@ -1,13 +1,13 @@
 /* Implements tx:swap(o1, seats1, o2, seats2), which exchanges seats between two orders atomically.
  *
- * The swap is applied first, and the rules then evaluate both orders in the new state. Evaluated
- * beforehand, each order would see the other's seats as taken, or its own as becoming free. A
- * rejection undoes the effects before it is raised, so a script that catches it sees the orders
- * unchanged.
+ * The swap is applied first, and the rules then evaluate both orders in the new state. If the rules
+ * ran before the swap, they would see the other order's seats as taken, or the order's own seats as
+ * becoming free. A rejection undoes the effects before it is raised, so a script that catches it
+ * sees the orders unchanged.
  *
- * The swap effect leaves the ticket type and price with each seat, and that cannot change because
- * existing logs depend on it. Tickets belong to the orders, however, so further effects move them
- * back and reprice both orders for their new seats. */
+ * In the swap effect, each ticket type and price moves to the other order together with its seat.
+ * That cannot change, because existing logs depend on it. Each order must keep its own ticket
+ * types, however, so further effects restore them and reprice both orders for their new seats. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -21,12 +21,13 @@ struct side {
     int order;             /* Stack index of the order. */
     char id[ID_BYTES_MAX]; /* A copy of the ID, because effects can move orders in memory. */
     size_t id_len;
-    struct places *seats;   /* The seats that the order gives up, with their prices and types. */
+    /* The seats that the order hands over, with their prices and ticket types. */
+    struct places *seats;
     struct places *gains;   /* The seats that it receives, with the ticket types of `seats`. */
     struct quote old_quote; /* A quote for its seats before the swap. */
     int64_t price;          /* The order's price before the swap. */
     int64_t extra_price;    /* The order's price minus the prices of its places. */
-    int64_t adjustment;     /* The part of that difference which was set with tx:amend. */
+    int64_t adjustment;     /* The part of `extra_price` that was set manually with tx:amend. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
@@ -46,7 +47,8 @@ static const struct place *own_place(lua_State *L, const struct order *o, const 
     return NULL;
 }
 
-/* Reads the order and seats of one side from the given stack indexes. [-0, +1] */
+/* Fills `side` (one of the two orders in a swap) from the order and the seats at the given stack
+ * indexes. [-0, +1] */
 static void read_side(lua_State *L, int order, int seats, struct side *side)
 {
     const struct order *o = object_order(L, order);
@@ -88,8 +90,8 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Sets side->gains to the seats that this order receives from the other one, `from`, and
- * side->old_quote to today's prices of its seats before the swap. [-0, +2] */
+/* Sets side->gains to the seats that this order receives from the other order, `from`. Sets
+ * side->old_quote to what the order's seats from before the swap would cost today. [-0, +2] */
 static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
@@ -115,7 +117,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     }
 }
 
-/* Returns true if `p` is one of the seats that this side of the swap gives up. */
+/* Returns true if `p` is one of the seats that the order `side` hands over in the swap. */
 static bool gives_place(const struct side *side, const struct place *p)
 {
     for (uint32_t i = 0; i < side->seats->count; i++) {
@@ -126,8 +128,9 @@ static bool gives_place(const struct side *side, const struct place *p)
     return false;
 }
 
-/* Rejects moving a seat from an older hold into a newer one. hold_max counts from an order's first
- * hold, so repeated swaps could otherwise hold a seat forever. */
+/* Rejects a swap that would move a seat from the hold `from` into a more recently created hold
+ * `to`. The limit hold_max counts from the time at which an order was first held, so repeated swaps
+ * could otherwise hold a seat forever. */
 static void check_hold_age(lua_State *L, const struct side *to, const struct side *from)
 {
     const struct order *receiver = object_order(L, to->order),
@@ -147,7 +150,8 @@ static void check_hold_age(lua_State *L, const struct side *to, const struct sid
 }
 
 /* Temporarily raises the order's price to the sum of its seats' prices if a discount or tx:amend
- * has lowered it. The store rejects a swap that would make a price negative. */
+ * has lowered it. This is needed because the store rejects a swap that would make a price
+ * negative. */
 static void remove_discount(lua_State *L, const struct side *side)
 {
     if (side->extra_price < 0) {
@@ -264,7 +268,7 @@ static bool push_rejection(lua_State *L, const struct side *side)
 }
 
 /* Performs the steps of the swap that can fail, for use with pcall. Stack indexes 5 and 6 point to
- * the two sides, and index 7 specifies whether to evaluate rules. */
+ * the struct side of each order, and index 7 specifies whether to evaluate the rules. */
 static int exchange_entry(lua_State *L)
 {
     struct side *one = lua_touserdata(L, 5), *two = lua_touserdata(L, 6);

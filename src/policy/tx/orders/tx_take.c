@@ -89,8 +89,8 @@ static void apply_sale(lua_State *L, struct seat_request *t)
     sale_apply(L, &t->f, &(struct sale_details){ t->priced ? &t->charges : NULL, t->places });
 }
 
-/* Copies the request's places and ticket types to its effect, and allows overbooking if a rule
- * does. */
+/* Copies the request's places and ticket types to its effect. The effect may exceed the capacity of
+ * standing areas if the rules allow overbooking. */
 static void set_places(lua_State *L, struct seat_request *t)
 {
     struct effect *f = &t->f;
@@ -117,8 +117,9 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
     }
 }
 
-/* Returns the duration of a new hold in milliseconds: `hold`, after validation, if the caller
- * specified it, or else the events' default. */
+/* Returns the duration of a new hold in milliseconds. If `has_duration` is true, it validates and
+ * returns `hold`, the duration that the caller requested. Otherwise it returns the events'
+ * default. */
 static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_duration,
                            uint64_t hold)
 {
@@ -137,9 +138,9 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
     return hold;
 }
 
-/* Rejects the confirmation of an expired hold if one of its events is closed, because that is a new
- * sale. The store cannot make this check, because older logs contain such sales and must still
- * replay. */
+/* Rejects the confirmation of an expired hold if one of its events is closed, because such a
+ * confirmation is a new sale. The store cannot make this check, because older logs contain such
+ * sales and must still replay. */
 static void reject_closed_events(lua_State *L, const struct places *seats)
 {
     for (uint32_t i = 0; i < seats->count; i++) {
@@ -267,8 +268,8 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
     }
 }
 
-/* Evaluates the rules for a new order, prices it, and creates it in the store. For the confirmation
- * of an expired hold, that order is at stack index 5. */
+/* Evaluates the rules for a new order, prices it, and creates it in the store. If an expired hold
+ * is being confirmed (t->f.late), the expired order must be at stack index 5. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
     money_check_details(L, &t->payment, t->f.until_ms != 0);
@@ -387,8 +388,8 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 /* ---- confirm and reseat ------------------------------------------------------------------ */
 
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=}. Pushes the three strings or nil, to keep them alive in case a
- * rule clears the table. [-0, +3] */
+ * {method=, reference=, unpaid=}. Pushes the metadata, the method and the reference, or nil for
+ * each missing one. That keeps the strings alive even if a rule clears the table. [-0, +3] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
     static const char *const reseat_names[] = { "rules", "metadata", "overbook", NULL };
@@ -499,8 +500,9 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
 }
 
 /* Returns the manual price adjustment (tx:amend) that an order keeps when it moves to other seats.
- * Returns 0 if all of its places are recorded with the price 0 although the policy charges for
- * them. Such an order has lost its per-place prices, so its total only looks like an adjustment. */
+ * Returns 0 if all of the order's places have a recorded price of 0 although the policy charges for
+ * them. In that case the per-place prices are missing, and the order's total would be mistaken for
+ * an adjustment. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), sum = 0;
@@ -593,9 +595,9 @@ static enum verb check_verb(lua_State *L)
     return VERB_TAKE;
 }
 
-/* Validates the arguments of tx:judge for joining the waiting list of `ev`, and fills in the
- * matching fields of `ask`. Returns an empty list of places, because no seats are chosen yet. [-0,
- * +1] */
+/* Validates the arguments of tx:judge for a request to join the waiting list of `ev`, and fills in
+ * the waiting list fields of `ask`, the description of that request. Returns an empty list of
+ * places, because no seats are chosen yet. [-0, +1] */
 static struct places *read_waiting(lua_State *L, struct ask *ask, const struct event *ev)
 {
     if (ev == NULL || ask->size < 1) {
@@ -645,8 +647,8 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
     }
 }
 
-/* Sets the ask's `seats`, `gains` and `leaves` from the arguments of tx:judge, and returns the
- * seats. [-0, +n] */
+/* Fills in the places of `ask` from the arguments of tx:judge: all seats of the order (`seats`),
+ * the added ones (`gains`) and the released ones (`leaves`). Returns ask->seats. [-0, +n] */
 static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
@@ -718,8 +720,9 @@ static int tx_judge(lua_State *L)
     return 4;
 }
 
-/* Hooks can add effects to these methods. hooks_atomic() applies all or none of them, even if the
- * script catches an error. */
+/* Implements tx:take. This method and the next two run hooks, which can apply further effects. If
+ * an error is raised, all effects of the method are undone, even if the script catches the
+ * error. */
 static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
 static int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }
 static int tx_reseat(lua_State *L) { return money_atomic(L, do_reseat); }
