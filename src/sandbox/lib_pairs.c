@@ -40,8 +40,8 @@ static int compare_strings(lua_State *L, int a, int b)
     return c != 0 ? c : (alen > blen) - (alen < blen);
 }
 
-/* Compares the keys at stack indices `a` and `b`. Keys of the last rank compare as equal, so the
- * stable sort keeps their order. */
+/* Compares the keys at stack indices `a` and `b`. Tables, functions and userdata all compare as
+ * equal, so the stable sort keeps their order. */
 static int compare_keys(lua_State *L, int a, int b)
 {
     int ra = rank_type(lua_type(L, a)), rb = rank_type(lua_type(L, b));
@@ -176,8 +176,9 @@ int sandbox_next(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
     bool after_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == 3;
-    bool seen = false; /* Whether the scan has passed `key`, if it is not comparable. */
-    lua_pushnil(L);    /* Index 3 holds the best key so far. */
+    /* If `key` is a table, function or userdata: whether the scan has passed it. */
+    bool seen = false;
+    lua_pushnil(L); /* Index 3 holds the best key so far. */
     uint64_t n = 0;
     lua_pushnil(L);
     while (lua_next(L, 1)) {

@@ -19,7 +19,8 @@
 #include "sandbox/qr_code.h"
 #include "sandbox/sandbox.h"
 
-/* Normalisation is quadratic in a run of combining marks, and no name is this long. */
+/* Longer text is not normalised. Normalisation takes quadratic time for a run of combining marks,
+ * and no real name is this long. */
 #define UNICODE_TEXT_BYTES_MAX 1024
 /* expat gets this much input at a time. */
 #define XML_CHUNK_BYTES        16384
@@ -59,7 +60,8 @@ static bool return_buffer(lua_State *L, struct buf *b, bool valid)
 
 /* ---- Unicode ---- */
 
-/* Implements text(bytes), which returns a text file as UTF-8, or nothing for a legacy code page. */
+/* Implements text(bytes), which converts the contents of a text file to UTF-8. It returns nothing
+ * if the file uses a legacy code page. */
 static int codec_text(lua_State *L)
 {
     size_t len;
@@ -199,7 +201,8 @@ static void on_text(void *arg, const XML_Char *text, int len)
     buf_put_bytes(&s->events, text, (size_t)len);
 }
 
-/* Rejects a document type declaration, which could define entities. */
+/* Rejects an XML document that has a document type declaration, because the declaration could
+ * define entities. */
 static void on_doctype(void *arg, const XML_Char *name, const XML_Char *system_id,
                        const XML_Char *public_id, int has_subset)
 {

@@ -16,7 +16,8 @@
 /* Signing with a larger RSA key would block the event loop for too long. */
 #define KEY_BITS_MAX     4096
 #define PEM_BYTES_MAX    16384
-/* The budget that one public-key operation uses, which is about a millisecond. */
+/* The number of instructions charged for one public-key operation, which takes about a
+ * millisecond. */
 #define SIGNATURE_COST   100000
 
 /* Returns the hash function that argument 1 names. */

@@ -37,7 +37,7 @@ static void push_list_mark(lua_State *L)
     lua_createtable(L, 0, 2);
     lua_pushliteral(L, "list");
     lua_setfield(L, -2, "__name");
-    lua_pushboolean(L, 0); /* scripts can neither read nor change it */
+    lua_pushboolean(L, 0); /* Scripts can neither read nor change this metatable. */
     lua_setfield(L, -2, "__metatable");
     lua_pushvalue(L, -1);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &list_key);
@@ -77,8 +77,9 @@ struct cjson_settings {
      * number of elements plus `slack`. A ratio of 0 turns the check off. */
     lua_Integer ratio, safe, slack;
     lua_Integer max_depth;
-    lua_Integer precision;            /* significant digits of numbers; 0 for as many as needed */
-    bool write_invalid, null_invalid; /* what NaN and infinity become; an error if both are false */
+    lua_Integer precision; /* significant digits of numbers; 0 for as many as needed */
+    /* Write NaN and infinity literally, or as null. If both are false, they raise an error. */
+    bool write_invalid, null_invalid;
 };
 
 struct encoder {
@@ -458,8 +459,9 @@ static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token
     }
 }
 
-/* [-1, +0] Stores the finished value in its parent table. *next is the next list index, or 0 for an
- * object, whose key is on the stack below the value. A top-level value stays on the stack. */
+/* Pops a decoded value and stores it in its parent table. If the parent is a list, *next is the
+ * next index. If it is an object, *next is 0 and the key is on the stack below the value. A
+ * top-level value stays on the stack. [-1, +0] */
 static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
 {
     if (depth == 0) {
@@ -472,7 +474,8 @@ static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
     }
 }
 
-/* Charges the input read since *paid to the instruction budget. */
+/* Charges the instruction budget for the input that the scanner has read since the position *paid,
+ * once that is at least 4 KiB, and advances *paid. */
 static void charge_input(lua_State *L, const struct json_scan *s, const char **paid)
 {
     size_t bytes = (size_t)(s->p - *paid);

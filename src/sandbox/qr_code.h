@@ -9,8 +9,9 @@
 #define QR_TEXT_BYTES_MAX 2331 /* The capacity of the largest code at error correction level M. */
 #define QR_SCALE_MAX      16   /* The most pixels per module of a PNG image. */
 
-/* These append an image of the QR code for `text`, with a white border. They return false if the
- * text is empty or too long, or if memory runs out. `scale` is from 1 to QR_SCALE_MAX. */
+/* Each of these functions appends an image of the QR code for `text`, with a white border. They
+ * return false if the text is empty or too long, or if memory runs out. `scale` is the number of
+ * pixels per module, from 1 to QR_SCALE_MAX. */
 bool qr_svg_put(struct buf *out, struct span text);
 bool qr_png_put(struct buf *out, struct span text, int scale);
 

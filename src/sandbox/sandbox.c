@@ -244,8 +244,8 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
     int status = lua_pcall(L, args, LUA_MULTRET, 0);
     sb->budget = budget;
     sb->cpu_ms_max = ms_max;
-    /* The partial budget is exhausted, so check the whole budget now. Otherwise repeated calls
-     * could keep the run alive forever. */
+    /* The called function used up its share of the budget, so check the whole budget now. Otherwise
+     * repeated calls could keep the run alive forever. */
     if (sb->over) {
         sb->over = false;
         sb->where[0] = 0;
@@ -599,7 +599,7 @@ void sandbox_close(struct sandbox *sb)
 struct compile {
     struct span text;
     const char *name;
-    bool located; /* the error is one that Lua starts with the name and the line */
+    bool located; /* Lua's error message already starts with the chunk's name and the line. */
 };
 
 /* Compiles the struct compile that is passed as argument 1, and returns the function. Runs under

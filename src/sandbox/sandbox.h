@@ -27,8 +27,8 @@
 
 struct sandbox_pool;
 
-/* The limit for `counts_exactly`. Counting this many instructions one by one takes a few
- * milliseconds. */
+/* The most instructions of a run that are counted one by one if `counts_exactly` is set. Counting
+ * this many takes a few milliseconds. */
 #define SANDBOX_EXACT_MAX     20000
 #define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
@@ -47,9 +47,10 @@ struct sandbox {
     uint64_t spent_at_check; /* The value of `spent` at the last budget check. */
     uint64_t cpu_read_ns;    /* Monotonic time at which the CPU clock was last read. */
     lua_State *running;      /* The coroutine whose hook is armed, or NULL. */
-    int quantum;             /* Instructions between budget checks, given the blocks in use. */
-    /* The interval that the hook currently has. A longer `quantum` takes effect at its next
-     * call. */
+    /* The instructions between budget checks. It is lower while large memory blocks exist. */
+    int quantum;
+    /* The interval, in instructions, with which the hook is currently installed. If `quantum`
+     * grows, the new value takes effect the next time the hook runs. */
     int quantum_armed;
     uint64_t slice;    /* A run yields after this many instructions. 0 disables slicing. */
     uint64_t slice_ns; /* A sliced run also yields after this much CPU time. */
@@ -74,7 +75,8 @@ struct sandbox {
     /* An optional hook for a debugger, which runs at each call and before each line. */
     void (*on_line)(lua_State *L, lua_Debug *event, void *arg);
     void *on_line_arg;
-    /* The source for math.random. It returns 0 or raises an error. */
+    /* The source of random numbers for math.random. It returns 0, or a nonzero value if none are
+     * available. */
     int (*random)(lua_State *L, uint64_t *out);
     /* The number of live large blocks in each size class. */
     uint32_t large_blocks[SANDBOX_LARGE_CLASSES];
@@ -89,9 +91,9 @@ void sandbox_close(struct sandbox *sb);
 struct sandbox *sandbox_of(lua_State *L);
 bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
-/* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is set, the
- * coroutine yields with sb->sliced as soon as possible after that many instructions. It can be
- * resumed after another call of sandbox_arm(), which is how node scripts run. */
+/* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is not 0, the
+ * coroutine yields as soon as possible after that many instructions, and sb->sliced is set. The
+ * caller can resume it after calling sandbox_arm() again, which is how node scripts run. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget);
 void sandbox_disarm(lua_State *co);
 /* Writes "FILE:LINE" of the innermost running Lua function, or "" if there is none. It never raises

@@ -146,8 +146,9 @@ static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t ns
 
 /* ---- Large blocks ---------------------------------------------------------------------------- */
 
-/* Returns the number of instructions between budget checks. Each instruction may scan the largest
- * block, so the interval is chosen to scan at most 64 MiB, but it is at least QUANTUM_MIN. */
+/* Returns the number of instructions between budget checks. One instruction may scan the largest
+ * allocated block, so the interval is chosen such that at most 64 MiB are scanned between two
+ * checks. The interval is never below QUANTUM_MIN. */
 static int quantum_of(const struct sandbox *sb)
 {
     int longest = SANDBOX_LARGE_CLASSES - 1;
