@@ -191,8 +191,8 @@ struct store *vm_store(lua_State *L);
 /* Generates an ID of 65 random bits for a new order. The store rejects duplicates. */
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
 
-/* Returns the log index to report in the response. It is the index of the entry that this call
- * writes, or that of an existing entry if the call writes none. */
+/* Returns the log index to report in the response: the newest log entry that the current state
+ * depends on. That may be the entry that this call writes. */
 static inline uint64_t vm_response_index(const struct policy *p)
 {
     return store_index_shown(p->store, p->dry_run);
