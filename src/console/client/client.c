@@ -72,8 +72,8 @@ void client_addresses_free(char **list)
 
 bool client_names_file(const char *arg) { return arg[0] == '@' && arg[1] != 0 && arg[1] != '@'; }
 
-/* Returns true if the bytes are a binary spreadsheet file. That includes .xls files and encrypted
- * workbooks, so that the seating plan reader can explain why it does not support them. */
+/* Returns true if the bytes are a binary spreadsheet file. Files in .xls format and encrypted
+ * workbooks count too, so that the seating plan reader can explain why it does not support them. */
 static bool is_workbook(struct span bytes)
 {
     if (bytes.len < 4) {
@@ -287,8 +287,8 @@ int client_dial(const char *address, const char *user, const char *password, red
     redisContext *redis;
     int code = dial_host(host, port, tls, address, &redis, e);
     if (code == ERR_NOPERM && !tls && bare == address) {
-        /* The node may require TLS, so try that. If it does not support TLS, report the first
-         * error. */
+        /* The node may require TLS, so try again with TLS. If the node does not support TLS, report
+         * the error of the unencrypted attempt. */
         struct error plain = *e;
         code = dial_host(host, port, true, address, &redis, e);
         if (code == ERR_UNREACHABLE) {

@@ -62,15 +62,15 @@ struct client_hooks {
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e);
 
-/* Opens a console session on the node, unless one is open. A session's Lua globals are lost with
- * its connection. Callers detect that through client_sessions(), which counts the sessions
- * opened. */
+/* Opens a console session on the node, unless one is open. A session's Lua globals are lost when
+ * its connection closes. Callers detect this loss through client_sessions(), which returns the
+ * number of sessions opened so far. */
 int client_session(struct client *c, struct error *e);
 unsigned client_sessions(const struct client *c);
 /* Runs one console line and returns the status from its `done` frame. A Lua error may fill
- * `traceback`. If the connection is lost, a command is resent to another node with the same request
- * ID, while Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is reachable or the
- * user stops waiting. */
+ * `traceback`. If the connection is lost, a line with a command is resent to another node with the
+ * same request ID, but a line of Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is
+ * reachable or the user stops waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
 /* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
@@ -85,8 +85,9 @@ int client_fd(const struct client *c);
 /* Makes one attempt to connect and open a session, and returns whether it succeeded. It fails
  * quickly if no node is listening. */
 bool client_reconnect(struct client *c, struct error *e);
-/* Reads pending replies and detects a lost connection, without blocking. If `ask` is true, it also
- * requests new prompt data. Returns whether the client is connected. */
+/* Reads pending replies and detects a lost connection, without blocking. If `ask` is true, also
+ * requests the node's current status for the console's prompt. Returns whether the client is
+ * connected. */
 bool client_poll(struct client *c, bool ask);
 /* Returns the latest prompt data, a JSON object with node, role, profile and address. It is empty
  * until the first reply arrives. */

@@ -31,8 +31,8 @@ struct client {
     uint64_t prompt_ms;     /* Time when the oldest pending USHER.PROMPT was sent. */
     unsigned stale_streams; /* Number of abandoned streams whose frames must be skipped. */
 
-    /* The arguments, one per line, that resume the running live command on another node. Empty if
-     * no live command is running. */
+    /* The arguments, one per line, that resume the running streaming command (such as `watch`) on
+     * another node. Empty if no such command is running. */
     struct buf resume;
 };
 
@@ -56,8 +56,8 @@ static inline bool client_is_connection_error(int code)
 {
     return code == ERR_IO || code == ERR_UNREACHABLE;
 }
-/* Turns `e` into ERR_UNKNOWN, for a request that was sent but got no response, and returns that
- * code. The caller adds a hint. */
+/* Changes the error in `e` to ERR_UNKNOWN and returns that code. Use it for a request that was sent
+ * but got no response. The caller adds a hint. */
 int client_outcome_unknown(struct error *e);
 /* Returns true if a command that started at `started_ms` should be retried after this error. */
 bool client_should_retry(int code, uint64_t started_ms);

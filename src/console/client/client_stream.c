@@ -110,15 +110,15 @@ static bool consume_background_reply(struct client *c, const redisReply *r)
     return true;
 }
 
-/* The frame kind that announces a node command. Such a command handles its own timeouts, so its
- * errors are never retried. */
+/* The kind of frame that announces a node command, which runs on the connected node only. Such a
+ * command handles its own timeouts, so the client never retries it after an error response. */
 #define NODE_COMMAND "node"
 
 struct wait {
     const struct client_hooks *hooks; /* The caller's hooks, or NULL. */
     unsigned seen;                    /* Number of interrupts already handled. */
     uint64_t deadline_ms;             /* Time when the wait fails, or 0 for never. */
-    unsigned silence_ms; /* If nonzero, each read extends the deadline to this far from now. */
+    unsigned silence_ms; /* If nonzero, each read resets the deadline to this many ms from now. */
 };
 
 /* Handles new Ctrl-C presses. Returns false and sets `e` if the connection was closed as a
@@ -237,8 +237,8 @@ int client_session(struct client *c, struct error *e) { return open_session(c, S
 
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
-/* Stores the arguments in a `resume` frame, with which a command such as `watch` can continue on
- * another node. Returns false for any other frame. */
+/* If `r` is a `resume` frame, stores its arguments and returns true. With these arguments, a
+ * command such as `watch` can continue on another node. Returns false for any other frame. */
 static bool store_resume_frame(struct client *c, struct wait *w, const redisReply *r)
 {
     if (!span_is(reply_text(r, 0), "resume")) {
@@ -288,6 +288,7 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
     }
 }
 
+/* Returns true if the user has pressed Ctrl-C during the current statement. */
 static bool user_interrupted(const struct client_hooks *hooks)
 {
     return hooks->interrupts != NULL && *hooks->interrupts > 0;
@@ -302,9 +303,10 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
-/* Returns true if a live command (watch, monitor) failed only because its node is stopping or
- * unreachable. A stopping node cancels a statement with the same error code as `kill` does, so a
- * PING checks whether it also closed the connection. */
+/* Returns true if a streaming command (watch, monitor) failed only because its node is stopping or
+ * unreachable. A stopping node and the `kill` command cancel a statement with the same error code.
+ * To tell them apart, this function sends a PING, which fails if the node has closed the
+ * connection. */
 static bool live_node_lost(struct client *c, const struct client_hooks *hooks, int code)
 {
     if (c->resume.len == 0 || user_interrupted(hooks)) {
@@ -373,7 +375,7 @@ int client_run(struct client *c, const struct client_script *script,
     const char **texts = mem_must_alloc((script->args_count + 5) * sizeof *texts);
     size_t *lens = mem_must_alloc((script->args_count + 5) * sizeof *lens), n = 1;
     texts[0] = "USHER.RUN";
-    if (script->dry_run || script->modules.len > 0) { /* Older nodes reject this verb. */
+    if (script->dry_run || script->modules.len > 0) { /* Older nodes reject USHER.SCRIPT. */
         texts[0] = "USHER.SCRIPT";
         texts[1] = script->dry_run ? "dry-run" : "live", lens[1] = strlen(texts[1]);
         texts[2] = script->modules.len > 0 ? script->modules.data : "";
@@ -451,8 +453,9 @@ static void report_waiting(const struct client_hooks *hooks, uint64_t started,
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
-/* Builds a USHER.CALL request from `from`, which has one argument per line, and returns the
- * argument count. The caller frees both arrays. The strings point into `from`. */
+/* Builds a USHER.CALL request from the text in `from`, which has one argument per line, and returns
+ * the argument count. The caller frees the arrays *texts and *lens. The strings point into
+ * `from`. */
 static size_t resume_args(const struct buf *from, const char ***texts, size_t **lens)
 {
     struct span left = buf_span(from);
@@ -496,8 +499,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     return code;
 }
 
-/* Continues a streaming command such as `watch` on the next node that responds, and does so again
- * whenever that node fails. It gives up if no node is usable within the client's timeout. */
+/* Continues a streaming command such as `watch` on the next node that responds, and switches nodes
+ * again after each failure. Gives up if no node is usable within the client's timeout. */
 static int resume_live_command(struct client *c, const struct client_hooks *hooks, struct buf *json,
                                struct error *e)
 {
@@ -521,8 +524,8 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
     return code;
 }
 
-/* Continues a streaming command such as `watch`, which was started from a console line, on another
- * node. It then runs outside a session, so Ctrl-C cancels it by closing the connection. */
+/* Continues a console line's streaming command, such as `watch`, on another node. The command then
+ * runs outside a session, so Ctrl-C cancels it by closing the connection. */
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks closing_hooks = *hooks;
@@ -605,7 +608,7 @@ bool client_reconnect(struct client *c, struct error *e)
 }
 
 /* Reads pending replies without blocking, and returns whether the client is connected. If `ask` is
- * true, it also requests new data for the prompt. */
+ * true, also requests the node's current status for the console's prompt. */
 bool client_poll(struct client *c, bool ask)
 {
     struct error e;

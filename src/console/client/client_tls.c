@@ -71,7 +71,7 @@ int client_tls_trust_file(const char *path, struct error *e)
     return 0;
 }
 
-/* Trusts the cluster's own CA, which is derived from its secret. */
+/* Trusts the cluster's own CA, which is derived from the cluster secret. */
 static int trust_cluster_ca(const char *secret, struct error *e)
 {
     struct authority *a;
@@ -115,7 +115,7 @@ void client_tls_defer_profile(const char *file, const char *profile)
     trust.profile = profile;
 }
 
-/* Trusts the profile's CA if it has one, and the system's CAs otherwise. */
+/* Trusts the profile's CA, or the system's CAs if the profile has no CA. */
 static int trust_default(struct error *e)
 {
     struct config config;

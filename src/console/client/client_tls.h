@@ -18,8 +18,9 @@ int client_tls_trust_file(const char *path, struct error *e);
 /* Applies the profile's TLS settings, if it has any. A CA file that was set earlier takes
  * precedence. If `always` is true, addresses without a scheme use TLS too. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
-/* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is loaded only
- * then. Either string may be NULL for the default, and both must live as long as the process. */
+/* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is not loaded
+ * before the first TLS handshake. `file` and `profile` may be NULL for the defaults, and must stay
+ * valid until the process exits. */
 void client_tls_defer_profile(const char *file, const char *profile);
 
 /* Returns the address without its scheme, and sets *tls to whether it uses TLS. After one

@@ -120,8 +120,9 @@ static void push_source(lua_State *L, const struct helper_call *c)
     lua_setfield(L, -2, "files");
 }
 
-/* Calls a function of offline_help.lua and prints the text that it returns. If it returns nil,
- * message, code and hint, this sets the error instead. It must run under lua_pcall(). */
+/* Calls a function of offline_help.lua and prints the text that it returns. If the Lua function
+ * returns nil, message, code and hint instead, the call's error is set from them. Run this function
+ * under lua_pcall(). */
 static int call_helper(lua_State *L)
 {
     struct helper_call *c = lua_touserdata(L, 1);

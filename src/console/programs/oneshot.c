@@ -111,10 +111,10 @@ static bool has_limit(size_t argc, const struct span *argv)
     return false;
 }
 
-/* Returns the element that ends a truncated list, such as {"more":true,"next":"orders --after
- * ..."}, as a span into `json`. The span is empty if the list is complete. `page` is the newest
- * page, which has been appended to `json`. Only that page is parsed, so that the total cost stays
- * linear. */
+/* Finds the marker element that ends a truncated list, such as {"more":true,"next":"orders --after
+ * ..."}, and returns it as a span into `json`. The span is empty if the list is complete. `page` is
+ * the newest page, which has been appended to `json`. Only that page is parsed, so that the total
+ * cost stays linear. */
 static struct span find_marker(const struct buf *json, struct span page)
 {
     struct span last = json_last_element(page), more;
@@ -298,7 +298,8 @@ static int confirm_command(struct render *render, struct client *client,
     return code;
 }
 
-/* Runs `backup FILE`, which writes the file on this machine instead of on the node. */
+/* Runs `backup FILE` in the client, so that the file is written on this machine instead of on the
+ * node. */
 static int take_backup(struct client *client, const struct arguments *args, struct buf *json,
                        struct error *e)
 {
@@ -330,8 +331,8 @@ static void show_response(struct render *render, const struct buf *json)
     }
 }
 
-/* Returns true if `command` is `doctor` and one of its checks reports an error. The process then
- * exits with status 1, which monitoring tools can detect. */
+/* Returns true if `command` is `doctor` and its response `json` has a check with an error. The
+ * caller then exits with status 1, which monitoring tools can detect. */
 static bool found_errors(const char *command, const struct buf *json)
 {
     if (strcmp(command, "doctor") != 0) {
@@ -439,8 +440,8 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
     return code;
 }
 
-/* Sends the script named argv[0] with the neighboring files that it requires, and returns its exit
- * status. */
+/* Runs the script named argv[0] on the node, and returns its exit status. Modules that the script
+ * loads from neighboring files are sent with it. */
 static int send_script(struct client *client, struct client_script script, char **argv,
                        const struct client_hooks *hooks, struct error *e, struct buf *traceback)
 {

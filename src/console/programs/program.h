@@ -40,8 +40,8 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
 int options_move_after_command(int argc, char **argv);
 
 void usage_print(FILE *out);
-/* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand, in which
- * case it may be a command of the cluster. */
+/* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand. In that
+ * case, `word` may still name a command of the cluster. */
 bool usage_show(const char *word);
 /* Prints an error message that consists of `text` and `what`, and then the usage of the subcommand
  * `word`. Returns EXIT_USAGE. */

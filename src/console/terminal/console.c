@@ -29,8 +29,8 @@
 /* The node's status for an incomplete statement. It is unrelated to EXIT_USAGE. */
 #define STATUS_INCOMPLETE 2
 
-/* Prints a statement's output. A message of the kind "exit" ends the console with that status
- * instead. */
+/* Prints one frame of a statement's output. A frame of the kind "exit" is not printed. It ends the
+ * console, and its text is the exit status. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct console *c = arg;
@@ -110,8 +110,9 @@ static void run_file(struct console *c, struct buf *words)
     mem_free(argv);
 }
 
-/* Runs a line that the console handles itself. Returns false if the line must go to the node. In
- * that case it may have been rewritten, and *line then points into `argument`. */
+/* Runs a line that the console handles itself, such as `exit` or `set output`. Returns false if the
+ * line must be sent to the node instead. In that case, the line may have been rewritten, and *line
+ * then points into `argument`. */
 static bool run_console_line(struct console *c, struct span *line, struct buf *argument)
 {
     struct buf what = BUF_INIT;
@@ -146,7 +147,8 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     return done;
 }
 
-/* Prints that the running statement was interrupted, with `why` as the text if it is given. */
+/* Prints that the running statement was interrupted. If `why` is not NULL, it replaces the default
+ * message. */
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
@@ -205,7 +207,8 @@ static bool show_program_help(struct console *c)
     return shown;
 }
 
-/* Prints the help for a Lua name, as in `help show`. Returns whether there is any. */
+/* For a line such as `help show`, prints the help for that Lua name. Returns false if there is no
+ * such help. */
 static bool show_lua_help(struct console *c)
 {
     struct buf text = BUF_INIT;
@@ -232,9 +235,9 @@ static bool load_commands(struct console *c, struct error *e)
     return loaded;
 }
 
-/* If a line failed and starts with a subcommand of `usher`, adds a hint that it must be run from
- * the shell. A cluster command may have the same name, so the line is checked again after the
- * command definitions are loaded. */
+/* If a line failed and starts with a subcommand of `usher`, adds a hint that the subcommand must be
+ * run from the shell. A cluster command may have the same name, so the line is checked again after
+ * the command definitions are loaded. */
 static void hint_at_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
@@ -249,8 +252,8 @@ static void hint_at_shell(struct console *c, struct error *e)
     buf_free(&hint);
 }
 
-/* Runs the buffered statement, locally or on the node. An incomplete one stays buffered for the
- * next line. */
+/* Runs the buffered statement, locally or on the node. An incomplete statement stays buffered until
+ * the next line arrives. */
 static void run_statement(struct console *c)
 {
     struct error e;
@@ -297,10 +300,10 @@ static void put_quoted(struct span text, struct buf *out)
     buf_put_u8(out, '"');
 }
 
-/* Copies `line` to `out` from offset *at through the `@FILE` argument in `word`, with the file's
- * text in place of that argument, and advances *at. `place` is the text "START END" or "START END
- * id", which gives the argument's one-based position. With "id", the argument is copied unchanged
- * if the file cannot be read. */
+/* Expands one `@FILE` argument of a console line. Copies `line` to `out` from offset *at up to the
+ * argument, appends the file's text in quotes, and advances *at past the argument. `word` is the
+ * argument. `place` gives its one-based position in the line, as the text "START END" or "START END
+ * id". With "id", the argument is copied unchanged if the file cannot be read. */
 static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -344,6 +347,8 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
     return code;
 }
 
+/* Keeps the most recently printed text of a statement in the buffer `arg`, and ignores other kinds
+ * of output. */
 static void collect_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     (void)columns;
@@ -353,6 +358,7 @@ static void collect_output(void *arg, struct span kind, struct span text, struct
     }
 }
 
+/* Tells the user that the node has not yet responded to Ctrl-C during console_query(). */
 static void explain_waiting_query(void *arg, unsigned n)
 {
     (void)arg, (void)n;
@@ -377,8 +383,8 @@ int console_query(struct console *c, struct span statement, struct buf *out, str
     return e->code;
 }
 
-/* Replaces the arguments such as `$_.order` with their values. If there are any, *line then points
- * into `storage`. */
+/* Replaces arguments such as `$_.order` with the values that they have in the Lua session. If the
+ * line has such arguments, *line then points to the rewritten line in `storage`. */
 static int replace_values(struct console *c, struct span *line, struct buf *storage,
                           struct error *e)
 {
@@ -436,9 +442,9 @@ static void run_line(struct console *c, struct span line)
     run_statement(c);
 }
 
-/* If the line has `> FILE`, opens the file and sends the output there. *line then points into
- * `rest`. The file is not truncated yet, so a statement that fails without output leaves it intact.
- */
+/* If the line has `> FILE`, opens the file and redirects the output to it. *line then points to the
+ * line without the redirection, which is stored in `rest`. The file is not truncated yet, so a
+ * statement that fails without output leaves it intact. */
 static int begin_redirection(struct console *c, struct span *line, struct buf *rest,
                              struct error *e)
 {
@@ -471,7 +477,8 @@ static void end_redirection(struct console *c, bool failed)
     if (c->output == NULL) {
         return;
     }
-    off_t size = ftello(c->output); /* This is -1 for a pipe. A device ignores the truncation. */
+    /* The size is -1 for a pipe. A device ignores the truncation. */
+    off_t size = ftello(c->output);
     if ((size > 0 || (size == 0 && !failed)) && ftruncate(fileno(c->output), size) != 0 &&
         errno != EINVAL) {
         (void)fprintf(stderr, "IO cannot truncate the output file: %s\n", strerror(errno));

@@ -287,7 +287,7 @@ static void print_job(struct render *r, const struct render_job *job, const char
     lua_settop(r->L, top);
 }
 
-/* Records the first word of `line` as the command whose responses are printed next. */
+/* Records the first word of `line` as the name of the command whose responses are printed next. */
 void render_command(struct render *r, struct span line)
 {
     size_t len = 0;
@@ -325,8 +325,8 @@ void render_begin(struct render *r)
     }
 }
 
-/* Prints a progress line on stderr. On a terminal, the next output overwrites it unless it ends
- * with a newline. */
+/* Prints a progress line on stderr. On a terminal, the next output overwrites the line, unless
+ * `text` ends with a newline. */
 static void print_progress(struct render *r, struct span text)
 {
     bool stays = text.len > 0 && text.data[text.len - 1] == '\n';

@@ -21,7 +21,7 @@ int render_format(struct render *r, const char *format, struct error *e);
 /* Enables or disables paging of long responses. It has no effect unless the output is a
  * terminal. */
 void render_paged(struct render *r, bool paged);
-/* Sends further output to `out`, formatted for a terminal only if it is one. */
+/* Sends further output to `out`. Color and terminal width are used only if `out` is a terminal. */
 void render_set_output(struct render *r, FILE *out);
 bool render_on_terminal(const struct render *r);
 /* Sets the command line whose responses are printed next, so that even an empty list gets that

@@ -18,7 +18,8 @@ void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
 unsigned interrupt_count(void);
 const volatile sig_atomic_t *interrupt_counter(void);
-/* Returns a descriptor that is readable from an interrupt until interrupt_clear(). */
+/* Returns a descriptor that becomes readable on Ctrl-C, and stays readable until
+ * interrupt_clear(). */
 int interrupt_fd(void);
 
 /* ---- output.c: errors on standard output ---- */
@@ -30,7 +31,8 @@ void output_open(void);
 void output_optional(void);
 /* Flushes `out`. A failure exits the process, unless output_optional() was called. */
 void output_flush(FILE *out);
-/* Flushes standard output before the process exits, and returns `status` if that succeeds. */
+/* Flushes standard output before the process exits, and returns `status`. A failed flush is handled
+ * as in output_flush(). */
 int output_finish(int status);
 
 /* ---- pager.c: long output ---- */

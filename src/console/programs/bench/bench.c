@@ -88,13 +88,13 @@ static void remove_events(const struct bench *b, struct client *client)
         char chart[64];
         (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
         const struct span words[] = { span_of("remove-chart"), span_of(chart) };
-        /* Below feature level 2, the cluster rejects this command and keeps the chart. */
+        /* Below feature level 2, the cluster rejects remove-chart, so the chart remains. */
         (void)client_call(client, 2, words, &response, &e);
     }
     buf_free(&response);
 }
 
-/* Copies the leader's address from the response to `status`. */
+/* Runs `status`, and copies the leader's address from its response to `out`. */
 static int find_leader(struct client *client, char *out, size_t cap, struct error *e)
 {
     const struct span status[] = { span_of("status") };

@@ -26,7 +26,8 @@
 #define RESPONSE_TIMEOUT_NS 10000000000u
 
 struct bench_connection {
-    /* Used only to connect and log in. Afterwards its descriptor is used directly. */
+    /* The hiredis context is used only to connect and log in. Afterwards, the benchmark reads and
+     * writes its socket directly. */
     redisContext *redis;
     struct buf out;     /* Requests waiting to be sent. */
     size_t out_at;      /* Number of bytes of `out` already sent. */
@@ -83,8 +84,8 @@ static void put_batch_element(struct buf *out, const struct span *words, size_t 
     buf_put(out, "\r\n", 2);
 }
 
-/* Writes `prefix` and the decimal number at `at`, and returns the end. It avoids printf to save CPU
- * time, because the nodes may run on the same machine. */
+/* Writes `prefix` and the decimal number `n` at `at`, and returns a pointer past the last digit.
+ * Avoids printf to save CPU time, because the nodes may run on the same machine. */
 static char *put_number(char *at, char prefix, uint64_t n)
 {
     char digits[20];
@@ -277,6 +278,7 @@ static int poll_once(struct bench_load *b)
     return n == 0 && bench_now_ns() > b->end_ns + RESPONSE_TIMEOUT_NS ? -1 : 0;
 }
 
+/* Returns true if any connection is still waiting for a response. */
 static bool has_outstanding(const struct bench_load *b)
 {
     size_t n = 0;

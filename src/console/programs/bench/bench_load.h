@@ -45,7 +45,7 @@ struct bench_connection;
 /* A load run. The caller zeroes it and sets the fields up to `progress`. */
 struct bench_load {
     enum bench_mode mode;
-    /* Arguments before the event name; unused ones are empty. */
+    /* The command name and any arguments before the event name. Unused elements are empty. */
     struct span verb[BENCH_VERB_WORDS];
     const char *user, *password; /* Credentials, or NULL for none. */
     const char *run;             /* Run ID of up to 32 bytes, used in event names (bench-RUN-1). */
@@ -76,7 +76,8 @@ uint64_t bench_now_ns(void);
 
 struct bench_stages;
 
-/* Connects to every node and starts its measurement. On error, *out is NULL. */
+/* Connects to every node and makes it start measuring its time per stage. On error, *out is
+ * NULL. */
 int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e);
 /* Fetches the measurements from every node. */

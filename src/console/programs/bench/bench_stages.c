@@ -77,7 +77,7 @@ static int fetch_stages(struct measured_node *n, struct error *e)
     return code;
 }
 
-/* Fills `s` with the addresses from the response to `nodes`. */
+/* Runs the `nodes` command, and stores each node's address in `s`. */
 static int find_nodes(struct bench_stages *s, struct client *client, struct error *e)
 {
     const struct span words[] = { span_of("nodes") };
@@ -158,6 +158,7 @@ static double idle_fraction(const struct measured_node *n)
     return total_ns > 0 ? field_of(n, "idle_ns") / total_ns : 0;
 }
 
+/* Returns true if a measurement is of time that requests spent waiting. */
 static bool is_wait(const struct measured_field *f) { return strncmp(f->name, "wait_", 5) == 0; }
 /* Returns true if a measurement is a processing stage, rather than a wait or a total. */
 static bool is_stage(const struct measured_field *f)

@@ -217,8 +217,8 @@ static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
     }
 }
 
-/* Writes the node's "data" messages to the file until the "done" message, and keeps its
- * metadata. */
+/* Writes the node's "data" frames to the file until the "done" frame arrives, and stores the
+ * backup's metadata from that frame in t->metadata. */
 static int read_stream(struct backup_copy *t, struct error *e)
 {
     while (true) {
@@ -235,7 +235,7 @@ static int read_stream(struct backup_copy *t, struct error *e)
             struct span bytes = reply_text(r, 1);
             rc = write_bytes(t, bytes.data, bytes.len, e);
             if (rc != 0) {
-                /* The unread rest of the stream makes the connection unusable. */
+                /* The rest of the backup has not been read, so the connection cannot be reused. */
                 client_disconnect(t->c);
             }
         } else if (span_is(kind, "done")) {

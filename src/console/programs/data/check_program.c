@@ -51,7 +51,7 @@ static void put_identity(struct buf *b, const struct journal_inspection *in)
     }
 }
 
-/* Appends the Raft term, the vote and the log's extent to the JSON report. */
+/* Appends the Raft term, the vote, and the log's size and index range to the JSON report. */
 static void put_log(struct buf *b, const struct journal_inspection *in)
 {
     const struct journal_recovery *rec = &in->found;

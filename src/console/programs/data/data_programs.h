@@ -41,7 +41,7 @@ int recover_main(const struct recover_options *options);
 
 struct rebuild_options {
     const char *dir, *address;
-    const char *const *nodes; /* NULL-terminated addresses of the profile. */
+    const char *const *nodes; /* NULL-terminated addresses of the profile's nodes. */
     const char *user;         /* User name or NULL. The password is in $USHER_PASSWORD. */
     const char *program;      /* The argv[0] for child processes. */
 };
@@ -50,7 +50,7 @@ struct rebuild_options {
  * unused directory is left alone. Returns ERR_CONFLICT if the directory is in use or the profile
  * has no other node. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e);
-/* Starts a background thread that requests the other nodes to replace this address's old member
+/* Starts a background thread that asks the other nodes to replace the old member at this address
  * with the new node. Call it once the node is listening. The result is printed on stderr. */
 void rebuild_join(const struct rebuild_options *o);
 

@@ -34,7 +34,8 @@
 struct recovery {
     struct offline *o;
     const struct recover_options *options;
-    struct recover_facts *facts; /* One entry per directory; the first is recovered. */
+    /* One entry per directory. The first directory is the one to recover. */
+    struct recover_facts *facts;
     size_t count;
 };
 
@@ -51,7 +52,7 @@ static void format_time(uint64_t ms, char out[TIME_TEXT])
 
 /* ---- Directories ---- */
 
-/* Inspects each surviving data directory, and prints how far its log goes. */
+/* Inspects each surviving data directory, and prints the index and term of its last log entry. */
 static int read_directories(struct recovery *r, struct error *e)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -151,9 +152,10 @@ static int fetch_status(const struct recovery *r, const char *address, struct bu
     return rc;
 }
 
-/* Determines whether a member is running at its address, and sets *last to its last log index if it
- * reports one. A node that cannot be identified (it needs another password, or is paused) is
- * assumed to be the member, because two majorities would corrupt the cluster. */
+/* Determines whether a member is running at its address, and sets *last to the last log index that
+ * the node there reports, if any. A node may be unidentifiable, because it needs another password
+ * or is paused. Such a node is assumed to be the member, because two separate majorities would
+ * corrupt the cluster. */
 static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
                                int64_t *last)
 {
@@ -314,6 +316,8 @@ static int rewrite_membership(struct recovery *r, struct error *e)
     return rc;
 }
 
+/* Checks that recovery is safe, explains its consequences, asks for confirmation, and then makes
+ * the node the only member of its cluster. */
 static int run_recovery(struct recovery *r, struct error *e)
 {
     int rc = read_directories(r, e);

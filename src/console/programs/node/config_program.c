@@ -46,8 +46,8 @@ int config_program(const struct program_options *o)
     return EXIT_DONE;
 }
 
-/* Prints the certificate of the cluster's own CA, for clients to trust. It is derived from the
- * profile's secret in the same way as on the nodes. */
+/* Prints the certificate of the cluster's own CA, which clients need in order to trust the nodes.
+ * The CA is derived from the profile's secret in the same way as on the nodes. */
 static int print_authority(const struct config *config, struct error *e)
 {
     struct authority *a;

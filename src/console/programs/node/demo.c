@@ -101,7 +101,8 @@ static bool is_on_loopback(const char *address)
            strncmp(address, "[::1]:", 6) == 0;
 }
 
-/* Shifts the profile's ports until all of them are free. Only loopback profiles are shifted. */
+/* Shifts the profile's ports until all of them are free. Ports are shifted only if the profile's
+ * nodes are on a loopback address. */
 static int choose_ports(struct demo *d, struct error *e)
 {
     char first[300] = "", taken[300];
@@ -228,7 +229,8 @@ static void read_last_line(const char *path, char *out, size_t cap)
     }
 }
 
-/* Returns an error with the node's last log line if any node has exited. */
+/* Returns an error if any node has exited. The message contains the last line of that node's
+ * log. */
 static int check_alive(struct demo *d, struct error *e)
 {
     for (size_t i = 0; i < d->config.nodes_count; i++) {
@@ -374,8 +376,8 @@ static const char *local_zone(char link[PATH_MAX])
     return found != NULL ? found + sizeof folder - 1 : "UTC";
 }
 
-/* Sets up the sample theatre. A failure is only reported, because the user's own policy or data
- * may be the cause, and they need the console to change those. */
+/* Sets up the sample theatre. A failure is printed but does not stop the demo. The user's own
+ * policy or data may be the cause, and the user needs the console to change them. */
 static void set_up_theatre(struct client *client)
 {
     char link[PATH_MAX];
@@ -422,8 +424,8 @@ static void print_greeting(const struct demo *d)
                   "The nodes stop when you leave this console. Their data is kept.\n");
 }
 
-/* Loads the profile and the user's password. Without --file or --config, it ignores /etc/usher,
- * which configures this machine's real nodes. */
+/* Loads the profile and the user's password. Without --file or --config, the configuration in
+ * /etc/usher is ignored, because it belongs to this machine's real nodes. */
 static int load_profile(struct demo *d, struct error *e)
 {
     const char *file = d->file;

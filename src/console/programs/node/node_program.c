@@ -45,8 +45,9 @@ static void *run_console(void *arg)
     return NULL;
 }
 
-/* Sets *want if this terminal should get a console. If the profile has users, that requires --user.
- * The password is requested here, before log lines can overwrite the prompt. */
+/* Decides whether to open a console in this terminal, and stores the decision in *want. If the
+ * profile has users, a console requires --user. This function prompts for the password before the
+ * node starts, so that log lines cannot overwrite the prompt. */
 static int choose_console(const struct program_options *o, const struct config *config,
                           struct console_thread *t, bool *want, struct error *e)
 {
@@ -64,8 +65,8 @@ static int choose_console(const struct program_options *o, const struct config *
     return *want ? password_get(o->user, &t->password, e) : 0;
 }
 
-/* Writes the data directory's path: --data, or by default DATA/PROFILE/ADDRESS. Returns the result
- * of snprintf(). */
+/* Writes the data directory's path to `out`. The path is the value of --data, or by default
+ * DATA/PROFILE/ADDRESS. Returns the result of snprintf(). */
 static int format_data_dir(const struct program_options *o, const struct config *config,
                            const char *address, char *out, size_t cap)
 {

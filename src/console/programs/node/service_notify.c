@@ -120,8 +120,8 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
 
 static const struct service_events events = { .role = on_role };
 
-/* Reports a reload. The node keeps serving while it reloads its scripts, so it is ready again
- * immediately. */
+/* Reports a reload to the service manager after SIGHUP. The node keeps serving while it reloads its
+ * scripts, so it is reported as ready again immediately. */
 static void on_hangup(uv_signal_t *handle, int number)
 {
     struct timespec now;

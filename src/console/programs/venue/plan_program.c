@@ -107,7 +107,8 @@ static void draft_close(struct draft *d)
     registry_free(d->registry);
 }
 
-/* Runs one command against the private store, and leaves its response in d->answer. */
+/* Runs one command against the private store in `d`, and leaves its response in d->answer. `words`
+ * holds the command's name and arguments. */
 static int draft_run(struct draft *d, size_t count, const struct span *words, struct error *e)
 {
     const struct policy_user user = { .access = ACCESS_ADMIN };
@@ -209,7 +210,8 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
     if (code == 0) {
         render_print(render, buf_span(&d->answer.json), SPAN_EMPTY);
         (void)fflush(stdout);
-        /* Programs parse the other formats, so there the summary goes to standard error. */
+        /* Programs parse the formats other than `table`, so in those formats the summary goes to
+         * standard error. */
         bool for_people = format == NULL || strcmp(format, "table") == 0;
         (void)fprintf(for_people ? stdout : stderr, "\n%.*s", SPAN_ARG(buf_span(&summary)));
     }
@@ -241,8 +243,8 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     if (code == 0) {
         buf_put_str(&plan, "{\"encoded\":\"");
         base64_put(&plan, chart_encoded(store_chart(d->store, span_of(r->id))));
-        /* The local response is sent too, so that the cluster's response can repeat its
-         * warnings. */
+        /* The response of the local add-chart is sent too, so that the cluster can repeat its
+         * warnings in its own response. */
         buf_put_str(&plan, "\",\"answer\":");
         buf_put(&plan, d->answer.json.data, d->answer.json.len);
         buf_put_u8(&plan, '}');
@@ -250,8 +252,8 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
                                       buf_span(&plan) };
         code = plan.failed ? error_set(e, ERR_NOMEM, "out of memory")
                            : client_call(client, 4, words, &json, e);
-        /* The local VM has just accepted the same ID and chart, so the cluster is probably
-         * older. */
+        /* The local VM has just accepted the same ID and chart, so the cluster probably runs an
+         * older release. */
         if (code == ERR_BADARG) {
             error_hint(e, "if the cluster runs an older release, use add-chart with a JSON plan");
         }

@@ -26,7 +26,8 @@
 #include "policy/policy.h"
 
 #define INSTALL_COMMAND COMMAND_QUALIFIER "install-plugin"
-#define PROBE_MS        1000 /* How long a local command waits to learn whether a cluster replaces it. */
+/* How long to wait to learn whether the cluster overrides a local command. */
+#define PROBE_MS        1000
 
 void plugin_usage(FILE *out)
 {
@@ -113,7 +114,8 @@ static int read_source(const char *word, struct buf *out, struct error *e)
 
 /* ---- Checking it locally ---- */
 
-/* Evaluates a call in an empty store that allows plugins. */
+/* Evaluates a call in a temporary empty store, whose feature level is raised so that it allows
+ * plugins. */
 static int evaluate_in_empty_store(struct policy *p, const struct call *call,
                                    struct policy_response *response, struct error *e)
 {
@@ -201,8 +203,9 @@ static void print_permissions(FILE *out, struct span response, const char *state
     }
 }
 
-/* Loads a plugin, and prints its permissions unless `quiet` is true. Returns 0 if the plugin is
- * valid, 1 if it is invalid, and 2 if there is no plugin to check. */
+/* Loads a plugin locally, and prints its permissions unless `quiet` is true. `word` is a folder or
+ * the name of a shipped plugin. Returns the exit status: 0 if the plugin is valid, 1 if it is
+ * invalid, and 2 if there is no plugin to check. */
 static int check_program(const char *word, bool quiet)
 {
     struct buf source = BUF_INIT;
@@ -351,8 +354,8 @@ static int install_program(struct client *c, const char *format, int argc, char 
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Returns whether the cluster has its own command named `wanted`. Only built-in commands have the
- * member `since`. */
+/* Returns whether the cluster has a user-defined command named `wanted`. A definition without the
+ * member `since` is user-defined, because only built-in commands have that member. */
 static bool has_own_command(struct client *c, const char *wanted)
 {
     struct buf json = BUF_INIT;

@@ -87,8 +87,8 @@ static size_t find_non_utf8_line(struct span text)
     return 0;
 }
 
-/* Checks that every file is UTF-8 without a byte order mark. Lua accepts any bytes, but bundles are
- * sent as JSON. */
+/* Checks that every file of the bundle is UTF-8 without a byte order mark. Lua accepts any bytes,
+ * but bundles are sent as JSON. */
 static int check_text(struct span bundle, struct error *e)
 {
     struct reader r;
@@ -368,8 +368,8 @@ static int check_args(const char *verb, int argc, char **argv, struct error *e)
     return rc;
 }
 
-/* Adds the subcommand that the user typed to a permission error, which otherwise names only the
- * underlying command. */
+/* If `e` is a permission error, prefixes it with the subcommand that the user typed. Without the
+ * prefix, the message would name only the cluster command that the subcommand sends. */
 static void name_verb_in_error(struct error *e, const char *verb)
 {
     if (e->code == ERR_NOPERM) {
@@ -393,9 +393,9 @@ static bool confirm_rejections(void)
 }
 
 /* Replays recent requests against the new policy, prints the result on stderr, and returns whether
- * to deploy the policy. If it would reject requests that succeeded, the user is prompted, provided
- * that `ask` is true and there is a terminal. If the replay cannot run, the deployment
- * continues. */
+ * to deploy the policy. If the policy would reject requests that succeeded before, the user must
+ * confirm the deployment. That prompt is skipped if `ask` is false or there is no terminal. If the
+ * replay cannot run, the deployment continues. */
 static bool deploy_rehearse(struct client *c, struct render *r, struct span bundle_json, bool ask)
 {
     const struct span words[] = { span_of("policy"), span_of("rehearse"), bundle_json,
@@ -480,10 +480,10 @@ const char *author_name(void)
     return p != NULL && text_is_id(span_of(p->pw_name)) ? p->pw_name : "somebody";
 }
 
-/* Sends the `deploy-policy` or `rollback-policy` command that `words` starts with. It first appends
- * the user's arguments and defaults for --expect and --author, so `words` needs space for argc + 4
- * more entries. The node command `policy` is not used, because it cannot be retried with a request
- * ID. */
+/* Sends a `deploy-policy` or `rollback-policy` command and prints the response. The first `count`
+ * entries of `words` hold the start of the command. This function appends the user's arguments and
+ * defaults for --expect and --author, so `words` needs space for argc + 4 more entries. The node
+ * command `policy` is not used, because it cannot be retried with a request ID. */
 static int send_change(struct policy_session *s, struct span *words, size_t count, int argc,
                        char **argv, struct error *e)
 {
@@ -609,7 +609,8 @@ static bool is_path(const char *word)
     return !text_int64(span_of(word), &number) && word[0] != '{' && word[0] != '-';
 }
 
-/* Returns true for the verbs that download the recorded requests and work on them locally. */
+/* Returns true for `debug` and `requests`, the verbs that download the recorded requests and work
+ * on them locally. */
 static bool is_debugger_verb(const char *verb)
 {
     return strcmp(verb, "debug") == 0 || strcmp(verb, "requests") == 0;

@@ -23,7 +23,7 @@ struct debugger {
     int argc;
     char **argv;           /* The verb and its arguments. */
     struct client *client; /* NULL until the first call. */
-    struct buf json, data; /* The last response, and the last download or reply of a child. */
+    struct buf json, data; /* The last response, and the last download or child's reply. */
     int reply_fd;          /* In a child process, the pipe to its parent. */
 };
 
@@ -41,7 +41,8 @@ static void push_and_free(lua_State *L, struct buf *b)
 
 /* ---- The cluster ---- */
 
-/* Collects the "data" frames of `policy download`. A "node" frame begins each attempt. */
+/* Decodes the "data" frames of `policy download` into d->data. A "node" frame marks the start of a
+ * new attempt, so it discards the data received so far. */
 static void on_frame(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct debugger *d = arg;
@@ -98,8 +99,9 @@ static int reply(lua_State *L)
     _exit(EXIT_DONE);
 }
 
-/* Calls the function in argument 1 in the child process, without standard input and output. It
- * exits if the function returns or fails without having called reply(). */
+/* Runs in the child process, and calls the Lua function in argument 1 with standard input and
+ * output redirected to /dev/null. The child exits with an error status if that function returns or
+ * fails without having called reply(). */
 static void run_child(lua_State *L)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -176,8 +178,8 @@ static int close_output(lua_State *L)
     return luaL_fileresult(L, fclose(stream->f) == 0, NULL);
 }
 
-/* Implements take_output(), which returns a Lua file for the original standard output. Anything
- * else that is printed afterwards goes to standard error. */
+/* Implements take_output(), which returns a Lua file for the original standard output. From then
+ * on, everything that is not written to this file goes to standard error. */
 static int take_output(lua_State *L)
 {
     luaL_Stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);

@@ -19,8 +19,8 @@
 
 /* ---- Loading built-in modules ---- */
 
-/* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has one.
- * Otherwise it pushes nothing and returns false. [-0, +1] */
+/* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has such a
+ * file. Otherwise pushes nothing and returns false. [-0, +1] */
 static bool push_override(lua_State *L, const char *name)
 {
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");

@@ -25,7 +25,7 @@
 
 #define TYPES_FOLDER  ".usher" /* It is hidden, so that it is not part of a bundle. */
 #define SETTINGS_FILE ".luarc.json"
-#define TEMPLATE_NAME "my-plugin" /* In the template, this stands for the plugin's name. */
+#define TEMPLATE_NAME "my-plugin" /* In the template, this text stands for the plugin's name. */
 #define OPEN_FOLDERS  8           /* The number of descriptors that nftw() may use. */
 
 /* ---- Copying built-in files ---- */
@@ -41,7 +41,8 @@ void folder_remove(const char *path)
     (void)nftw(path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Creates the folders that lead to the file `path`, starting after its first `from` bytes. */
+/* Creates the parent folders of the file `path`. The folders in the first `from` bytes of `path`
+ * must already exist. */
 static void make_parents(char *path, size_t from)
 {
     for (char *slash = strchr(path + from, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -51,8 +52,8 @@ static void make_parents(char *path, size_t from)
     }
 }
 
-/* Writes the NUL-terminated `text` to the new file FOLDER/FILE, and creates the subfolders in
- * `file`. If `name` is not NULL, each TEMPLATE_NAME in the text is replaced by it. */
+/* Writes the NUL-terminated `text` to the new file FOLDER/FILE, and creates any subfolders that
+ * `file` names. If `name` is not NULL, each TEMPLATE_NAME in the text is replaced by `name`. */
 static int write_file(const char *folder, const char *file, struct span text, const char *name,
                       struct error *e)
 {
@@ -78,7 +79,7 @@ static int write_file(const char *folder, const char *file, struct span text, co
 }
 
 /* Copies the built-in files whose names start with `prefix` into an existing folder. If `name` is
- * not NULL, it is substituted for TEMPLATE_NAME in their text. */
+ * not NULL, each TEMPLATE_NAME in their text is replaced by `name`. */
 static int copy_built_in(const char *prefix, const char *folder, const char *name, struct error *e)
 {
     char file[PATH_MAX];
@@ -148,7 +149,8 @@ static struct span string_at(lua_State *L, int index)
     return text;
 }
 
-/* Builds and writes the files for a struct types_request. It runs in a protected call. */
+/* Builds and writes the files that code editors need: the type annotations, and .luarc.json if it
+ * is missing. Argument 1 is a struct types_request. Runs in a protected call. */
 static int write_editor_files(lua_State *L)
 {
     const struct types_request *r = lua_touserdata(L, 1);
@@ -224,8 +226,8 @@ static bool name_from_folder(const char *folder, char name[PLUGIN_NAME_BYTES_MAX
            strcmp(name, "policy") != 0 && strcmp(name, "usher") != 0;
 }
 
-/* Creates `folder` with the template for `kind`, or with a copy of the plugin `shipped` if that is
- * not NULL. If it fails, it leaves nothing behind. */
+/* Creates `folder` and fills it with the template for `kind`. If `shipped` is not NULL, copies the
+ * shipped plugin with that name instead. After a failure, the new folder is removed again. */
 static int create_folder(const char *kind, const char *folder, const char *shipped, struct error *e)
 {
     char name[PLUGIN_NAME_BYTES_MAX + 1] = "", template[ID_BYTES_MAX];

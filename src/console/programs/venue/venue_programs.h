@@ -20,7 +20,8 @@ struct lua_State;
 /* Prepares a plain Lua state for specs. It opens the standard libraries, lets `require` find the
  * built-in `usher.*` modules before any files, and preloads "usher.house". MAY_RAISE */
 void spec_host_open(struct lua_State *L);
-/* A Lua function that returns any built-in module, or else the result of the standard `require`. */
+/* A replacement for Lua's `require` that returns the built-in module with the given name. If there
+ * is none, it calls the standard `require`. */
 int spec_host_require(struct lua_State *L);
 
 /* Runs `usher policy debug` or `usher policy requests`, whichever argv[0] names, and returns the
@@ -45,14 +46,15 @@ const char *author_name(void);
 /* Runs this program with the NULL-terminated `argv`, and returns its exit status. If `to_stderr` is
  * true, its standard output goes to standard error. */
 int spawn_self(char **argv, bool to_stderr);
-/* Returns the number of *_spec.lua files in the folder `path`, or in the folder of that file. */
+/* Returns the number of *_spec.lua files in the folder `path`. If `path` is a file, counts those in
+ * the file's folder. */
 size_t count_specs(const char *path);
 
 /* Returns true for `policy`, `plugin` or `script` with the verb `new` or `types`, and for `script
  * test`. `verb` may be NULL. */
 bool folder_is_command(const char *kind, const char *verb);
-/* Runs such a command and returns the exit status. `argv` starts with the verb, and ends with NULL.
- */
+/* Runs a command that folder_is_command() accepts, and returns the exit status. `argv` starts with
+ * the verb and ends with NULL. */
 int folder_main(const char *kind, int argc, char **argv);
 /* Removes a folder with everything in it. It does not follow symbolic links. */
 void folder_remove(const char *path);
@@ -80,7 +82,8 @@ int plugin_main(const struct console_options *o, int argc, char **argv);
 
 /* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
 
-/* Returns true for `check FILE [OPTION...]` if the file exists. That needs no cluster. */
+/* Returns true if the arguments are `check FILE [OPTION...]` and the file exists. Such a check
+ * needs no cluster. */
 bool plan_is_local(int argc, char **argv);
 /* Runs `check FILE` or `import ID FILE`, and returns the exit status. `o` is NULL if
  * plan_is_local() is true. If the cluster's policy has a command `plan`, that runs instead. */

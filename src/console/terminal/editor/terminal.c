@@ -128,8 +128,8 @@ static void add_to_history(void *arg, const char *statement)
     (void)history(t->history_list, &event, H_ENTER, statement);
 }
 
-/* Adds a statement to the history, and to the history file if it may be stored there. A leading
- * space keeps it out of both. */
+/* Adds a statement to the history, and also to the history file if line_help.lua allows it to be
+ * stored there. A statement that starts with a space is added to neither. */
 static void remember_statement(struct terminal *t, struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -232,7 +232,8 @@ static bool has_edit_variable(struct terminal *t)
     return has;
 }
 
-/* Runs text from the editor: as one statement if it is Lua, and otherwise like pasted lines. */
+/* Runs the text that was saved in the external editor. Lua code runs as one statement, and any
+ * other text runs line by line, like a paste. */
 static void run_edited(struct terminal *t, struct span text)
 {
     struct buf chunk = BUF_INIT;

@@ -16,8 +16,8 @@
 
 #define SUFFIX ".lua"
 
-/* Creates a private temporary file that contains `text`, and writes its name to `path`. Its
- * modification time is set to 1970, so that any save changes it. */
+/* Creates a private temporary file that contains `text`, and writes its name to `path`. The file's
+ * modification time is set to 1970, so that the caller can detect any save by a changed time. */
 static int create_draft(struct span text, char path[PATH_MAX], struct error *e)
 {
     static const struct timespec epoch[2] = { { 0, 0 }, { 0, 0 } };
@@ -36,7 +36,8 @@ static int create_draft(struct span text, char path[PATH_MAX], struct error *e)
     return code;
 }
 
-/* Runs the editor on `path` and waits for it. The shell splits the editor's own arguments. */
+/* Runs the user's editor on `path` and waits for it to exit. The editor is started through the
+ * shell, because $VISUAL or $EDITOR may contain arguments. */
 static int run_editor(const struct terminal *t, char *path, struct error *e)
 {
     static char shell[] = "sh", option[] = "-c", script[] = "${VISUAL:-${EDITOR:-vi}} \"$1\"";
@@ -67,7 +68,8 @@ static struct timespec modified_at(const char *path)
     return stat(path, &info) == 0 ? info.st_mtim : (struct timespec){ 0, 0 };
 }
 
-/* Opens `path` in the editor, and appends its text to `out` if it was saved. */
+/* Opens the file `path` in the editor, and appends the file's text to `out` if the user saved
+ * it. */
 static int edit_file(const struct terminal *t, char *path, struct buf *out, struct error *e)
 {
     char argument[PATH_MAX + 1];

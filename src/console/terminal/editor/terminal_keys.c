@@ -69,7 +69,8 @@ static bool has_input(int ms)
     return poll(&p, 1, ms) > 0;
 }
 
-/* Removes the hint from the screen, so that it does not remain next to a finished line. */
+/* Removes the argument hint at the right edge from the screen, so that it does not remain next to a
+ * finished line. */
 static void remove_hint(struct terminal *t)
 {
     if (t->shown_hint.len > 0) {
@@ -233,8 +234,8 @@ static bool read_paste(struct terminal *t, struct buf *out)
     return rc > 0;
 }
 
-/* Queues a multi-line paste to run in place of the current line. The text before and after the
- * cursor is joined to its start and end. */
+/* Queues a multi-line paste to run in place of the current line. Text that was already typed before
+ * the cursor is prepended to the paste, and text after the cursor is appended. */
 static void queue_pasted_lines(struct terminal *t, struct span text)
 {
     const LineInfo *li = el_line(t->el);

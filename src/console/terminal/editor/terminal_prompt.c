@@ -83,8 +83,9 @@ bool terminal_update_hint(struct terminal *t)
     if (t->hint.len > 0 && free_columns >= 8) {
         int len = (int)t->hint.len <= free_columns ? (int)t->hint.len : free_columns - 3;
         const char *dots = (int)t->hint.len <= free_columns ? "" : "...";
-        /* libedit writes an escape sequence together with the next character, and drops one at the
-         * very end. Without the trailing space, all later text would stay dim. */
+        /* libedit writes an escape sequence together with the next character, so it drops a
+         * sequence at the very end of the prompt. Without the trailing space, all later text would
+         * stay dim. */
         buf_printf(out, color ? "\1\33[2m\1%.*s%s\1\33[0m\1 " : "%.*s%s", len, (char *)t->hint.data,
                    dots);
     }
@@ -147,8 +148,8 @@ void terminal_erase(const struct terminal *t)
     (void)fflush(stdout);
 }
 
-/* Redraws the prompt and the line. It erases them first, because libedit assumes that the cursor is
- * on the line's first row. */
+/* Redraws the prompt and the line. They are erased first, because libedit assumes that the cursor
+ * is on the line's first row. */
 void terminal_redraw(struct terminal *t)
 {
     terminal_erase(t);

@@ -26,7 +26,7 @@ struct terminal {
     char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t prompt_requested_ms;
     unsigned commands_session;  /* The session for which command definitions were loaded. */
-    struct buf commands_prompt; /* The prompt data at the time they were loaded. */
+    struct buf commands_prompt; /* The prompt data from when the command definitions were loaded. */
     unsigned logged;            /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
     int continued_seen; /* Number of resumes after Ctrl-Z already handled. */
@@ -64,7 +64,8 @@ void terminal_bind_keys(struct terminal *t);
 /* Turns the terminal's bracketed paste mode on or off. */
 void terminal_bracketed_paste(bool on);
 /* Echoes the next pasted line and returns it in *out, which is valid until the next call. Lua lines
- * that share a `local` are returned as one statement. Returns false if no complete line is left. */
+ * that use the same `local` variable are returned together as one statement. Returns false if no
+ * complete line is left. */
 bool terminal_next_pasted(struct terminal *t, struct span *out);
 
 /* ---- terminal_prompt.c: the prompt and the hint ---- */
@@ -85,8 +86,9 @@ void terminal_redraw(struct terminal *t);
 /* Redraws the prompt below any log lines that the node has printed over it. Returns false if there
  * were none. */
 bool terminal_draw_below_log(struct terminal *t);
-/* Loads the node's command definitions, for hints and prompts. It does so once per session, and
- * again when the prompt data changes, for example because the set of commands changed. */
+/* Loads the node's command definitions, which argument hints and questions need. They are loaded
+ * once per session, and again when the node's prompt data changes, for example because the set of
+ * commands changed. */
 void terminal_load_commands(struct terminal *t);
 /* Installs a SIGCONT handler, so that terminal_refresh() redraws the line after Ctrl-Z and
  * `fg`. */
@@ -120,7 +122,8 @@ bool history_path(char *path, size_t cap);
 /* Calls `cb` with each of the newest HISTORY_LINES statements, oldest first, as a NUL-terminated
  * string. If the file has twice that many, it is truncated to those statements. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg);
-/* Appends one statement, which may have several lines. Only the file's owner can read it. */
+/* Appends one statement, which may have several lines, to the history file. Only the file's owner
+ * can read the file. */
 void history_append(const char *path, struct span statement);
 
 #endif
