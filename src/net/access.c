@@ -138,7 +138,8 @@ void access_set_staff_role(struct access *a, const char *name, int role)
     }
 }
 
-/* Sets how long a repeated write by this user counts as a resend of the earlier one. */
+/* Sets the user's resend window. A write that the user repeats on a new connection within `ms`
+ * counts as a resend of the earlier write. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
     struct account *account = find_account(a, span_of(name));
@@ -147,7 +148,8 @@ void access_set_resends(struct access *a, const char *name, uint64_t ms)
     }
 }
 
-/* Returns how long a repeated write by this user counts as a resend, or 0 if it never does. */
+/* Returns the user's resend window: the time within which a repeated write counts as a resend of
+ * the earlier write. Returns 0 if resend detection is off for this user. */
 uint64_t access_resends_ms(const struct access *a, struct span name)
 {
     const struct account *account = a != NULL && name.len > 0 ? find_account(a, name) : NULL;

@@ -28,7 +28,7 @@ struct access;
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e);
 
-/* Returns NULL if out of memory. */
+/* Creates an empty set of accounts. Returns NULL if out of memory. */
 struct access *access_new(void);
 void access_free(struct access *a);
 /* Adds a user and copies all arguments. `roles` is a NULL-terminated list, or NULL. Returns
@@ -36,11 +36,12 @@ void access_free(struct access *a);
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e);
 /* Sets the resend window of an existing user. If the user repeats a write on a new connection
- * within `ms`, it is treated as the same request (see service/requests/resend.h). The default, 0,
- * disables this. */
+ * within `ms`, both writes are treated as the same request (see service/requests/resend.h). The
+ * default, 0, disables resend detection. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
 uint64_t access_resends_ms(const struct access *a, struct span name);
-/* Replaces a user's access level with an enum staff_role. STAFF_UNSET changes nothing. */
+/* Gives a user a staff role (enum staff_role) in place of their access level. STAFF_UNSET changes
+ * nothing. */
 void access_set_staff_role(struct access *a, const char *name, int role);
 /* Returns the number of users, or 0 if `a` is NULL. */
 size_t access_count(const struct access *a);

@@ -146,8 +146,9 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
     return peer;
 }
 
-/* Closes the oldest pending connection if there are too many of them or descriptors are low.
- * Returns false if space is needed but there is no connection to close. */
+/* Closes the oldest connection whose protocol is still unknown, if there are too many such
+ * connections or file descriptors are running low. Returns false if a connection had to be closed
+ * but there was none. */
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
     if (low_on_fds) {
@@ -204,8 +205,8 @@ static void start_protocol_detection(struct listener *l, int fd, bool web, struc
     }
 }
 
-/* Accepts and closes one connection when descriptors have run out, by briefly releasing a spare
- * one. */
+/* Accepts and immediately closes one connection when file descriptors have run out. The listener's
+ * spare descriptor is released briefly to make the accept possible. */
 static void shed_connection(struct listener *l, int listening)
 {
     listener_warn_low_fds(l);
@@ -220,7 +221,7 @@ static void shed_connection(struct listener *l, int listening)
 }
 
 /* Enables TCP keepalive, so that a vanished client is detected after two minutes instead of the
- * default two hours. Such a client occupies a connection, and a hold may be waiting for it. */
+ * default two hours. Until then, the client occupies a connection and may keep a hold waiting. */
 static void enable_keepalive(int fd)
 {
     int on = 1, idle_s = 60, interval_s = 15, probes = 4;
@@ -278,7 +279,7 @@ static void listener_on_connection(uv_poll_t *h, int status, int events)
     }
 }
 
-/* Ends protocol detection for connections that have not identified themselves within SILENT_MS. */
+/* Closes the connections whose protocol is still unknown after SILENT_MS. */
 static void on_sweep(uv_timer_t *t)
 {
     struct listener *l = t->data;

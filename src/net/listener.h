@@ -22,8 +22,8 @@ struct listener_options {
     struct env *env;         /* An env_uv that runs on `loop`. */
     const char *address;     /* For example "localhost:6000". */
     const char *web_address; /* For example "localhost:8000". NULL disables HTTP. */
-    const char *const *web_names, *const *web_origins; /* See struct http_options. */
-    const char *const *peer_web_addresses;             /* See struct http_options. */
+    const char *const *web_names, *const *web_origins; /* See `names`, `origins` in http_options. */
+    const char *const *peer_web_addresses;             /* See `others` in struct http_options. */
     const struct config_web *web;                      /* See struct http_options. */
     bool loopback_only; /* True if the profile has neither users nor a secret. */
     struct service *service;
@@ -36,9 +36,9 @@ struct listener_options {
     struct access *access; /* The profile's users. If NULL, every client has admin access. */
 };
 /* Starts listening on every address that the host name resolves to (for localhost, both IPv4 and
- * IPv6). If the machine's own name resolves only to loopback and the node serves other machines, it
- * listens on all interfaces. Returns ERR_CONFLICT if the port is in use, or ERR_BADARG if the
- * address is unusable. */
+ * IPv6). If the machine's own name resolves only to loopback and the node serves other machines,
+ * the listener uses all interfaces instead. Returns ERR_CONFLICT if the port is in use, or
+ * ERR_BADARG if the address is unusable. */
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
 /* Stops accepting connections. Established connections stay open. */

@@ -114,8 +114,8 @@ size_t listener_count_free_fds(int fd, size_t *reserved)
     return all > (size_t)next ? all - (size_t)next : 0;
 }
 
-/* Returns true if enough file descriptors are left for another client. Closes a pending connection
- * if that is needed to free one. */
+/* Returns true if enough file descriptors are left for another client. To free a descriptor, it may
+ * close the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
     int any = client->tls != NULL ? l->spare_fd : client->fd;
@@ -132,6 +132,8 @@ static bool has_fd_for_client(struct listener *l, const struct new_client *clien
 
 /* ---- Dispatching ----------------------------------------------------------------------------- */
 
+/* Passes a connection from another node to the cluster. Closes the connection if the cluster has
+ * not started yet. */
 static void dispatch_to_cluster(struct listener *l, int fd)
 {
     struct env_stream *stream;
@@ -189,6 +191,8 @@ static void dispatch_to_http(struct listener *l, const struct new_client *client
     }
 }
 
+/* Passes a client to the HTTP server or the RESP server, depending on the port that it connected
+ * to. An HTTP request on the RESP port is rejected. */
 static void dispatch_client(struct listener *l, const struct new_client *client,
                             enum sniff protocol)
 {

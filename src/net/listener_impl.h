@@ -59,8 +59,9 @@ struct listener {
 };
 
 /* listener.c */
-/* Ends protocol detection for a connection. Once libuv has released the descriptor, it is
- * dispatched according to `protocol`, or closed if that is SNIFF_MORE. */
+/* Ends protocol detection for a connection. Once libuv has released the descriptor, the connection
+ * is passed to the server for `protocol`. If `protocol` is SNIFF_MORE, the connection is closed
+ * instead. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol);
 
 /* listener_dispatch.c */
@@ -70,7 +71,8 @@ void listener_reject_remote(int fd, bool web, const char *text);
 void listener_reject_low_fds(int fd);
 void listener_warn_low_fds(struct listener *l);
 /* Estimates the number of free file descriptors from the lowest unused descriptor number. Sets
- * `*reserved` to the number that clients may not use. `fd` is any open descriptor. */
+ * `*reserved` to the number of descriptors that clients may not use. `fd` is any open
+ * descriptor. */
 size_t listener_count_free_fds(int fd, size_t *reserved);
 
 #endif

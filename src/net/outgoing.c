@@ -19,8 +19,8 @@ struct outgoing {
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
-/* Adds a URL and its optional CA file to the allowlist. `key` followed by `name` is the profile key
- * for error messages. */
+/* Adds a URL and its optional CA file to the allowlist. Error messages name the setting in the
+ * profile by concatenating `key` and `name`. */
 static int add_address(struct allowed_addresses *a, const char *url, const char *ca,
                        const char *key, const char *name, struct error *e)
 {
@@ -70,8 +70,8 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
 
 /* ---- For scripts ----------------------------------------------------------------------------- */
 
-/* Checks the request's URL against call->only, the addresses that this particular request is
- * restricted to. Returns ERR_NOPERM if none of them allows it. */
+/* Checks the request's URL against call->only, an additional allowlist that applies to this request
+ * alone. Returns ERR_NOPERM if no address in that list allows the URL. */
 static int check_own_list(const struct http_call *call, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
@@ -103,8 +103,8 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             /* Without a client the allowlist is empty, so this only produces the
-                              * error. */
+                             /* Without a client, the allowlist is empty, so this lookup always
+                              * fails and sets the error. */
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
 
@@ -139,6 +139,7 @@ static bool sign_message(void *arg, const char *webhook, const char *id, uint64_
 
 /* ---- For webhooks ---------------------------------------------------------------------------- */
 
+/* Passes a committed log entry to the webhooks, which turn it into messages. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct outgoing *o = arg;

@@ -11,8 +11,8 @@
 
 struct outgoing;
 
-/* Validates the addresses, secrets and CA files of a profile. Returns 0, or ERR_BADARG with the key
- * that is wrong. */
+/* Validates the addresses, secrets and CA files of a profile. Returns 0, or ERR_BADARG with a
+ * message that names the invalid setting. */
 int outgoing_check(const struct config_outgoing *config, struct error *e);
 /* Everything that the options point to must outlive the struct outgoing. Scripts can send requests
  * as soon as outgoing_new() returns. */
@@ -31,7 +31,8 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
 /* Stops the webhooks. Call it before the cluster is closed. */
 void outgoing_stop(struct outgoing *o);
 /* Cancels open requests and frees `o`, which may be NULL. Call it before the scripts are freed,
- * because their callbacks run. The event loop must then run once more to close the handles. */
+ * because canceling a request calls its script's callback. The event loop must then run once more
+ * to close the handles. */
 void outgoing_free(struct outgoing *o);
 /* Appends the delivery metrics. `arg` is the struct outgoing. */
 void outgoing_metrics(void *arg, struct buf *out);

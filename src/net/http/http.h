@@ -14,8 +14,9 @@ struct resp;
 struct http_options {
     struct env *env;
     struct service *service;
-    struct access *access;   /* NULL if the profile has no users. */
-    struct scripts *scripts; /* This and the next two are used only by /metrics and may be NULL. */
+    struct access *access; /* NULL if the profile has no users. */
+    /* `scripts`, `metrics` and `resp` may be NULL. /metrics reports on them. */
+    struct scripts *scripts;
     const struct metrics *metrics;
     const struct resp *resp;
     /* Host names that are accepted in addition to IP addresses and localhost. A NULL-terminated

@@ -78,7 +78,8 @@ static void run_read(struct http_exchange *x, const struct route *r, const struc
     }
 }
 
-/* Sends the string that a report returns with --csv as a file. */
+/* Sends a report's result as a CSV file. With --csv, the result is a single JSON string that
+ * contains the file's text. */
 static void on_report_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -112,7 +113,8 @@ static void run_stream(struct http_exchange *x, const struct route *r, const str
     http_stream_open(x, parts[0]);
 }
 
-/* Serves the route's fixed file, or else the file that the path names. */
+/* Serves the page file that the route specifies. If the route specifies none, serves the file named
+ * in the URL path. */
 static void run_page(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     page_serve(x, r->file != NULL ? span_of(r->file) : parts[0]);
@@ -188,8 +190,8 @@ static void run(struct http_exchange *x, const struct route *r,
     }
 }
 
-/* Responds to a request that matches no route, taking into account which methods its path
- * supports. */
+/* Responds to a request that matches no route. The response is 404 for an unknown path, and
+ * otherwise lists the methods that the path supports. */
 static void respond_unmatched(struct http_exchange *x)
 {
     struct span parts[PATH_WILDCARDS_MAX];

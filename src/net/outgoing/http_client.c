@@ -80,9 +80,10 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     struct watched_socket *w = poll->data;
     struct http_client *c = w->client;
     if (status < 0) {
-        /* After a reset the socket may still hold a complete response, which CURL_CSELECT_ERR would
-         * discard. libcurl finds the error by reading and writing instead. It may need several
-         * calls for that, and libuv has stopped polling, so polling is restarted. */
+        /* After a TCP reset, the socket may still hold a complete response, which CURL_CSELECT_ERR
+         * would discard. The socket is therefore reported as readable and writable, so that libcurl
+         * finds the error itself. That may take several calls, and libuv has stopped polling, so
+         * polling is restarted. */
         events = UV_READABLE | UV_WRITABLE;
         (void)uv_poll_start(poll, w->events, on_poll);
     }
@@ -115,6 +116,7 @@ static int set_timer(CURLM *multi, long after_ms, void *arg)
     return 0;
 }
 
+/* Frees a socket's watcher after libuv has closed its poll handle. */
 static void poll_closed(uv_handle_t *handle) { mem_free(handle->data); }
 
 /* Creates the poll handle for one of libcurl's sockets. Returns NULL on failure. */
@@ -158,8 +160,8 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
 
 /* ---- Starting requests ----------------------------------------------------------------------- */
 
-/* Rejects a script's request if scripts have too many open. The node's own requests are not
- * limited. */
+/* Returns ERR_BUSY for a script's request if scripts already have too many open requests. Requests
+ * from the node itself or from a plugin (call->own) are not limited. */
 static int check_call(const struct http_client *c, const struct http_call *call, struct error *e)
 {
     if (!call->own && c->scripts >= OUTGOING_CALLS_MAX) {

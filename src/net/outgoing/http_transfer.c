@@ -106,8 +106,8 @@ static int add_header(struct http_transfer *t, const char *text, struct error *e
     return 0;
 }
 
-/* Adds a header from the caller. libcurl omits "Name:" without a value, and needs "Name;" to send
- * an empty one. */
+/* Validates a header from the caller and adds it to the request. A header with an empty value is
+ * rewritten as "Name;", because libcurl would omit "Name:". */
 static int add_given_header(struct http_transfer *t, const char *text, struct error *e)
 {
     size_t name = strcspn(text, ":");
@@ -185,9 +185,10 @@ static bool was_sent(const struct http_transfer *t)
     return curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &bytes) != CURLE_OK || bytes > 0;
 }
 
-/* Runs each time libcurl is connected and about to send the request. If a reused connection dies
- * before the response, libcurl sends the request again whatever its method is. The host may already
- * have acted on it, so that is allowed only for idempotent methods (RFC 9110, 9.2.2). */
+/* Aborts the transfer if libcurl is about to resend a request that is not idempotent. libcurl calls
+ * this each time it is connected and about to send the request. If a reused connection dies before
+ * the response, libcurl resends the request whatever its method is. The host may already have acted
+ * on the request, so only idempotent requests may be resent (RFC 9110, 9.2.2). */
 /* NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the signature */
 static int before_sending(void *arg, char *remote_ip, char *local_ip, int remote_port,
                           int local_port)

@@ -47,7 +47,8 @@ struct mail_client {
     uint64_t last_id;
 };
 
-/* Makes libcurl see the end of the connection, so that it stops waiting for the relay. */
+/* Shuts down the receiving side of the message's sockets, so that libcurl sees the end of the
+ * connection and stops waiting for the relay. */
 static void stop_receiving(struct mail_submission *m)
 {
     for (int i = 0; i < atomic_load(&m->sockets_count); i++) {
@@ -111,7 +112,7 @@ static void run_submission(void *arg)
 {
     struct mail_submission *m = arg;
     m->result = curl_easy_perform(m->easy);
-    stop_receiving(m); /* The cleanup sends QUIT, and its reply does not matter. */
+    stop_receiving(m); /* curl_easy_cleanup() sends QUIT, and need not wait for the reply. */
     curl_easy_cleanup(m->easy);
     m->easy = NULL;
     atomic_store(&m->finished, true);
@@ -140,8 +141,9 @@ static void free_submission(struct mail_submission *m)
     mem_free(m);
 }
 
-/* Describes why a submission failed. A 5xx reply is permanent and a 4xx reply is temporary
- * (RFC 5321, 4.2.1). A failed login counts as temporary, because it is not about this message. */
+/* Describes in `e` why sending a message failed. A 5xx reply is a permanent failure and a 4xx reply
+ * is a temporary one (RFC 5321, 4.2.1). A failed login counts as temporary, because the message
+ * itself is not the cause. */
 static void describe_failure(const struct mail_submission *m, struct error *e)
 {
     bool login = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;

@@ -10,12 +10,12 @@
 
 struct mail_client;
 
-/* Creates a client and fills in `sink`, through which it is used. `config` must outlive the client.
- * Returns 0 or ERR_NOMEM. */
+/* Creates a client, and fills `sink` with the functions that send and cancel messages. `config`
+ * must outlive the client. Returns 0 or ERR_NOMEM. */
 int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
                     struct mail_sink *sink, struct error *e);
-/* Aborts all open messages with ERR_CANCELED, which blocks for up to a second, and frees `c`, which
- * may be NULL. The event loop must then run once more to close the handle. */
+/* Aborts all open messages with ERR_CANCELED and frees `c`, which may be NULL. Aborting blocks for
+ * up to a second. The event loop must then run once more to close the handle. */
 void mail_client_free(struct mail_client *c);
 
 #endif

@@ -43,8 +43,8 @@ bool guest_read(struct span secret, struct span token, struct guest *out)
     return true;
 }
 
-/* Finds the next cookie that starts with `name`, which includes the equals sign, and advances
- * *cookies past it. */
+/* Finds the next cookie that starts with `name`, stores its value in *value and advances *cookies
+ * past it. `name` includes the equals sign. Returns false if there is no such cookie. */
 static bool next_cookie(struct span *cookies, const char *name, struct span *value)
 {
     size_t name_len = strlen(name);

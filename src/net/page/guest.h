@@ -17,7 +17,8 @@
 #define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
 /* A browser switches to another guest identity when it opens a buyer's link or leaves an embedded
- * shop to pay. This cookie keeps the tokens of its earlier identities, separated by dots. */
+ * shop to pay. This cookie keeps the tokens of the browser's earlier identities, separated by
+ * dots. */
 #define EARLIER_GUESTS_COOKIE "usher_earlier"
 #define EARLIER_GUESTS_MAX    4
 

@@ -21,7 +21,8 @@ struct shown_order {
 bool shown_order_read(const struct answer *a, struct shown_order *out);
 /* Appends the order's whole JSON, with "mine":true. */
 void shown_order_put_own(struct buf *out, struct span json);
-/* Appends the order's JSON with only the `fields`, a NULL-terminated list or NULL for none. */
+/* Appends the order's JSON with only the members named in `fields`. `fields` is a NULL-terminated
+ * list, or NULL for no members. */
 void shown_order_put_public(struct buf *out, struct span json, char *const *fields);
 
 #endif

@@ -38,7 +38,7 @@ struct visitors {
 
 static const struct {
     const char *name;
-    unsigned seconds; /* The time window. A window of 0 limits concurrent use. */
+    unsigned seconds; /* The time window, or 0 if the quota limits concurrent use. */
 } quotas[QUOTAS_COUNT] = {
     [QUOTA_CHANGES] = { "changes", 60 }, [QUOTA_HOLDS] = { "holds", 0 },
     [QUOTA_SEATS] = { "seats", 0 },      [QUOTA_CODES] = { "codes", 600 },
@@ -131,8 +131,8 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
 
 /* ---- Quotas ---------------------------------------------------------------------------------- */
 
-/* Returns how much of a quota is in use. Sets *frees_ms to the time at which some of it is
- * released, or to 0 if that is unknown. */
+/* Returns how much of a quota the network `entry` is using. Sets *frees_ms to the time at which
+ * this usage next decreases, or to 0 if that time is unknown. */
 static unsigned quota_used(const struct visitors *v, const struct guest_network *entry, int quota,
                            uint64_t now_ms, uint64_t *frees_ms)
 {

@@ -22,20 +22,23 @@ enum visitor_quota {
 };
 
 struct visitors;
-/* `limits` has the limit of each quota, at most 1,000,000. Returns NULL if out of memory. */
+/* Creates an empty table. `limits` has the limit of each quota, at most 1,000,000. Returns NULL if
+ * out of memory. */
 struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
 void visitors_free(struct visitors *v);
 
-/* Returns 0 if the quota allows `count` more now. Otherwise returns the number of seconds to wait,
- * which is at least 1. This does not count anything. */
+/* Returns 0 if the address may use `count` more units of the quota now. Otherwise returns the
+ * number of seconds to wait, which is at least 1. This function only checks the quota, and does not
+ * add to the usage. */
 unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], int quota,
                                unsigned count, uint64_t now_ms);
 /* Adds `count` to a quota that has a time window (QUOTA_CHANGES or QUOTA_BOOKED). */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms);
-/* Counts a code, unless the address has already tried it. The result is the same as for
- * visitors_wait_seconds(). The code counts whether or not the request succeeds, because even a
- * price or a seat can reveal that it was valid. */
+/* Counts a code, such as a discount code, toward QUOTA_CODES, unless the address has already tried
+ * that code. Returns 0 if the code may be tried, and otherwise the seconds to wait. The code counts
+ * whether or not the request succeeds, because even a price or a seat can reveal that the code was
+ * valid. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms);
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);

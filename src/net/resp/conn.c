@@ -138,9 +138,9 @@ void resp_conn_schedule_flush(struct resp_conn *c)
  *
  * Invariant: the callback of resp_drain() is called once, when no connection is left. */
 
-/* Sends a FIN and keeps discarding the client's input for CLIENT_LINGER_MS, unless that has already
- * begun. Returns false if the client has closed its side, so that the connection can be closed
- * immediately. */
+/* Starts a graceful close, unless one has already begun: sends a FIN and then discards the client's
+ * input for CLIENT_LINGER_MS. Returns false if the client has already closed its side, in which
+ * case the caller can close the connection immediately. */
 static bool drain_linger(struct resp_conn *c)
 {
     if (c->eof || c->linger_ms != 0) {
@@ -205,7 +205,7 @@ static void drop_largest_backlog(struct resp_conn *largest)
     struct resp *r = largest->server;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         if (c->counted_unsent >
-            0) { /* Output from this event loop iteration may be sendable right now. */
+            0) { /* Send first, because recent output may fit into the socket right now. */
             c->stream_ops->stream_push(c->stream);
             update_unsent_total(c);
         }
@@ -406,16 +406,16 @@ static bool is_idle_unauthenticated(const struct resp_conn *c, uint64_t now)
     return !open && now >= c->last_request_ms + UNAUTHENTICATED_MS;
 }
 
-/* Returns true if a connection should be closed because it is stalled, idle without authentication,
- * or has lingered long enough. */
+/* Returns true if a connection should be closed because the client has stopped reading, is idle
+ * without having authenticated, or has not closed its side in time after the server's FIN. */
 static bool has_timed_out(struct resp_conn *c, uint64_t now)
 {
     return is_stalled(c, now) || is_idle_unauthenticated(c, now) ||
            (c->linger_ms != 0 && now >= c->linger_ms);
 }
 
-/* Returns true if this node has lost contact with the cluster. A node that is still starting does
- * not count, because its subscribers get all changes once it catches up. */
+/* Returns true if this node has lost contact with the cluster. Returns false for a node that is
+ * still starting, because its subscribers get all changes once it catches up. */
 static bool is_partitioned(const struct resp *r)
 {
     struct cluster *c = service_cluster(r->o.service);

@@ -41,11 +41,11 @@ struct resp_request {
     struct buf response;  /* Buffers the response while earlier requests are pending. */
     size_t counted;       /* Bytes that this request adds to conn->pending_bytes. */
     enum request_state state;
-    /* True if the request is part of an EXEC or BATCH, so that its response is an element of their
-     * array. */
+    /* True if the request is one of the commands in an EXEC or BATCH. Its response is then an
+     * element of the array that the EXEC or BATCH returns. */
     bool part;
     bool write;     /* True for a write that resend detection tracks (see resend_detection.c). */
-    bool at_leader; /* True for a part of a watched EXEC that runs in the leader's transaction. */
+    bool at_leader; /* True if the leader runs it in the transaction of an EXEC after WATCH. */
     bool push;      /* True if this is a queued push message, not a client's request. */
 };
 
@@ -56,7 +56,8 @@ struct resp_input {
     struct resp_request *building; /* NULL between requests and while a request is being skipped. */
     size_t args_left;              /* Number of arguments still to read. */
     size_t arg_bytes_left; /* Bytes still to read of the current argument, including CR LF. */
-    /* `skipping` is true while the rest of an oversized request is discarded. */
+    /* `in_arg` is true while an argument's bytes are being read. `skipping` is true while the rest
+     * of an oversized request is discarded. */
     bool in_arg, skipping;
 };
 
@@ -64,7 +65,8 @@ struct subscription {
     struct subscription *next;
     struct resp_conn *conn;
     struct watch *watch; /* Set for a channel of the form event:ID. */
-    /* Set for event:ID:INDEX. For a Sentinel channel, both pointers are NULL. */
+    /* Set for a channel of the form event:ID:INDEX. For a Sentinel channel, both `watch` and
+     * `reader` are NULL. */
     struct event_reader *reader;
     /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
     uint64_t after;
@@ -96,7 +98,7 @@ struct conn_backup;
  * resend_detection.c). */
 struct resend_state {
     uint64_t window_ms; /* The user's `resends` setting. */
-    uint64_t *writes;   /* Hashes of the writes received before the first response to a write. */
+    uint64_t *writes;   /* Hashes of the writes that arrived before any write had completed. */
     size_t count, cap;
     bool write_completed; /* True once a write has completed. Later writes cannot be resends. */
 };
@@ -128,13 +130,14 @@ struct resp_conn {
     struct resp_request *next_part; /* The next part of an EXEC or BATCH to run. */
     size_t parts_running;           /* Number of parts that are running. */
     bool parts_write;               /* True if the running parts are writes. */
-    /* Length of `out` while it holds only the array header of an EXEC or BATCH. That header is not
-     * sent until an element follows it. */
+    /* Length of `out` while it holds only the array header of an EXEC or BATCH. The header is not
+     * sent until the array's first element has been added. */
     size_t lone_header_len;
     struct multi multi;
 
     struct buf out; /* Output that has not been passed to the stream yet. */
-    /* Bytes of push messages in `out`, in the stream (an upper bound) and in the request list. */
+    /* Unsent bytes of push messages, by location: in `out`, in the stream (an upper bound) and in
+     * the list of requests. */
     size_t pushed_out, pushed_sending, pushed_queued;
     /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
     bool writing;
@@ -164,7 +167,8 @@ struct resp_conn {
     struct resp_request *running;
     bool task_paused, starting;
     struct conn_backup *backup;
-    /* Time at which a lingering connection is closed, or 0. Its input is discarded until then. */
+    /* Time at which the connection is closed after the server has sent its FIN, or 0 before the
+     * FIN. Input is discarded until that time. */
     uint64_t linger_ms;
 };
 
@@ -193,19 +197,19 @@ struct resp {
 };
 
 /* conn.c */
-/* Closes after all output has been sent. */
+/* Closes the connection after all its output has been sent. */
 void resp_conn_end(struct resp_conn *c);
-/* Closes immediately. */
+/* Closes the connection immediately. */
 void resp_conn_kill(struct resp_conn *c);
-/* Flushes at the end of this event loop iteration. */
+/* Schedules sending the connection's output at the end of this event loop iteration. */
 void resp_conn_schedule_flush(struct resp_conn *c);
 void resp_free_when_closed(struct resp *r);
 void resp_conn_set_reading(struct resp_conn *c, bool on);
-/* Returns the bytes in `out` and in the stream. */
+/* Returns the number of unsent bytes, in c->out and in the stream together. */
 size_t resp_conn_unsent(const struct resp_conn *c);
 
 /* pipeline.c */
-/* Returns NULL if out of memory. */
+/* Returns an empty request that belongs to no connection yet, or NULL if out of memory. */
 struct resp_request *request_new(struct resp *r);
 void request_free(struct resp *r, struct resp_request *req);
 void requests_free(struct resp *r, struct resp_request *list);
@@ -248,7 +252,7 @@ void verb_fail(struct resp_request *req, int code, const char *hint, const char 
  * responses. */
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count);
-/* Starts the parts that are ready to run. */
+/* Starts the commands of an EXEC or BATCH that are ready to run. */
 void parts_run(struct resp_conn *c);
 
 /* multi_verbs.c: discards all MULTI and WATCH state. */
@@ -276,7 +280,8 @@ bool push_parse_channel(struct span channel, struct span *event);
 void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
-/* Adds a generated request ID to a write that has none, if the user has `resends` configured. */
+/* Adds a generated request ID to a write that has none, if the user has `resends` configured.
+ * `skip` is the position of the command name in req->argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip);
 /* Records the pending writes of a client that has disconnected. */
 void resends_record_lost(struct resp_conn *c);
@@ -291,7 +296,7 @@ void console_free(struct resp_conn *c);
 bool console_is_streaming(const struct resp_conn *c);
 
 /* backup_verb.c */
-/* Requests the next chunk if the output buffer has space. */
+/* Requests the next chunk of a running backup if the output buffer has space. */
 void backup_pump(struct resp_conn *c);
 void backup_free(struct resp_conn *c);
 /* Appends a JSON object that describes the backup. */

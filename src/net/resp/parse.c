@@ -347,8 +347,8 @@ static void parse(struct resp_conn *c, struct input *in)
     }
 }
 
-/* Starts the timeout for an incomplete request. It does not start while flow control has paused the
- * connection, because that delay is not the client's fault. */
+/* Starts the timeout for an incomplete request. The timeout does not start while flow control has
+ * paused the connection, because that delay is not the client's fault. */
 static void start_partial_timeout(struct resp_conn *c)
 {
     if (resp_conn_can_parse(c) && !between_requests(c) && c->partial_ms == 0) {

@@ -87,11 +87,14 @@ void request_append(struct resp_conn *c, struct resp_request *req)
     c->pending_bytes += req->counted;
 }
 
+/* Returns the buffer for a request's response: the connection's output if no earlier response is
+ * pending, and otherwise the request's own buffer. */
 struct buf *resp_output(struct resp_request *req)
 {
     return req->conn->requests.first == req ? &req->conn->out : &req->response;
 }
 
+/* Marks a request's response as complete, and schedules sending it. May free `req`. */
 void resp_complete(struct resp_request *req)
 {
     struct resp_conn *c = req->conn;

@@ -64,8 +64,8 @@ static unsigned count_identical(struct resend_state *r, uint64_t hash)
     return n;
 }
 
-/* Warns if this write, identified by `hash`, matches one whose connection was recently lost,
- * because it may run twice. */
+/* Logs a warning if this write, identified by `hash`, matches a write that was pending on a
+ * recently lost connection. The write may then run twice. */
 static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, uint64_t hash)
 {
     struct lost_writes *l = &c->server->lost;
@@ -86,8 +86,8 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
 }
 
 /* Adds a generated request ID to a write that has none, if the user has `resends` configured.
- * Otherwise it warns if the write repeats one from a lost connection. `skip` is the position of the
- * command name in argv. */
+ * Without `resends`, only logs a warning if the write repeats a write from a lost connection.
+ * `skip` is the position of the command name in argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
     struct resend_state *r = &c->resends;

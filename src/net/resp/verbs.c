@@ -137,8 +137,9 @@ const struct resp_verb *verb_at(size_t i)
     return i < sizeof verbs / sizeof verbs[0] ? &verbs[i] : NULL;
 }
 
-/* Returns true if the request means a registry command with the same name as the verb `v`. A user's
- * command may be older than the verb, and the console has its own `watch ID` command. */
+/* Returns true if the request should run a registered command instead of the protocol-level command
+ * `v` that has the same name. This happens because a user may have defined a command before Usher
+ * added `v`, and because the console has its own `watch ID` command. */
 static bool is_command(const struct resp_conn *c, const struct resp_request *req,
                        const struct resp_verb *v)
 {
@@ -153,8 +154,8 @@ static bool is_command(const struct resp_conn *c, const struct resp_request *req
 const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {
-        /* This runs for every booking, so the first letter is compared first. It rules out most
-         * verbs. */
+        /* This function runs for every booking, so it first compares only the first letter, which
+         * rules out most verbs. */
         if ((name.data[0] & 0x5f) == verbs[i].name[0] && text_ieq(name, span_of(verbs[i].name))) {
             return &verbs[i];
         }
@@ -208,7 +209,8 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
             name[n] = (char)(v->name[n] == '.' ? '.' : v->name[n] | 0x20);
         }
-        name[n] = 0; /* Client libraries match the following text, with the name in lower case. */
+        /* Client libraries match the following message, with the name in lower case. */
+        name[n] = 0;
         (void)error_set(e, ERR_BADARG, "wrong number of arguments for '%s' command", name);
         error_hint(e, "usage: %s", v->usage);
         return e->code;
@@ -233,6 +235,7 @@ static void on_response(struct request *r, const struct answer *a)
     resp_complete(req);
 }
 
+/* Fills req->request for service_submit(), leaving out the first `skip` arguments. */
 void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
     resends_assign_id(c, req, skip);

@@ -6,8 +6,8 @@
 #include "net/resp/conn.h"
 
 enum verb_flags {
-    /* The verb is allowed inside MULTI and BATCH, which requires that it returns one immediate
-     * response. */
+    /* The verb is allowed inside MULTI and BATCH. Such a verb must return exactly one response,
+     * immediately. */
     VERB_QUEUED = 1,
     VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
@@ -26,7 +26,7 @@ struct resp_verb {
     const char *usage;
 };
 
-/* Returns NULL if `i` is past the last verb. */
+/* Returns the verb at position `i` of the table, or NULL if `i` is past the last verb. */
 const struct resp_verb *verb_at(size_t i);
 const struct resp_verb *verb_named(struct span name);
 /* Returns the verb that `req` names, or NULL if the request should go to the service as a command.

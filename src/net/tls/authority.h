@@ -25,7 +25,7 @@ struct authority {
 /* Derives the CA from `secret`. Returns ERR_BADARG if the secret is too short. On success, the
  * caller must free *out with authority_free(). */
 int authority_new(struct span secret, struct authority **out, struct error *e);
-/* Does nothing if `a` is NULL. */
+/* Frees the CA. Does nothing if `a` is NULL. */
 void authority_free(struct authority *a);
 /* Appends the CA certificate to `out` in PEM format. */
 int authority_print(const struct authority *a, struct buf *out, struct error *e);

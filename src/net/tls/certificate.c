@@ -31,8 +31,8 @@ static int64_t unix_time(const ASN1_TIME *t)
 
 /* ---- Loading from files ---------------------------------------------------------------------- */
 
-/* OpenSSL passphrase callback. A server cannot prompt for a passphrase, so this records in `arg`
- * that one was required, and fails. */
+/* Implements OpenSSL's passphrase callback. A server cannot prompt for a passphrase, so the
+ * callback sets the bool at `arg` to record that the key needs one, and then fails. */
 static int no_passphrase(char *out, int cap, int writing, void *arg)
 {
     (void)out, (void)cap, (void)writing;

@@ -31,8 +31,8 @@ struct renewal {
 
 /* ---- The context --------------------------------------------------------------------------- */
 
-/* Creates a server context for a certificate, or returns NULL. It copies the session ticket keys of
- * `previous`, if given, so that sessions can resume. */
+/* Creates a server context for a certificate, or returns NULL on failure. If `previous` is not
+ * NULL, its session ticket keys are copied, so that clients can resume their sessions. */
 static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *previous)
 {
     unsigned char tickets[TICKET_BYTES];
@@ -86,8 +86,8 @@ static int install_certificate(struct tls *t, struct certificate *c, struct erro
 
 /* ---- Renewal ------------------------------------------------------------------------------- */
 
-/* Issues a certificate from the cluster's CA if there is one, and otherwise reads the configured
- * files. */
+/* Gets a certificate for this node. If the cluster's own CA is in use, the CA issues a new
+ * certificate. Otherwise the certificate is read from the configured files. */
 static int get_certificate(const struct tls *t, int64_t now_s, struct certificate *out,
                            struct error *e)
 {
@@ -166,8 +166,8 @@ static void warn_if_expiring(const struct tls *t)
     }
 }
 
-/* Periodically renews a certificate from the cluster's CA, or warns that one from files is
- * expiring. */
+/* Periodically checks when the certificate expires. A certificate from the cluster's CA is renewed
+ * in time, while a certificate from files only causes a warning. */
 static void on_check(void *arg)
 {
     struct tls *t = arg;

@@ -49,9 +49,9 @@ struct tls_origin {
     uint8_t address[16];
 };
 
-/* Receives the first `len` decrypted bytes of a connection, without consuming them. Returns true if
- * it has taken over or closed the stream. Returns false to be called again when more bytes have
- * arrived. */
+/* Receives the first `len` decrypted bytes of a connection, without consuming them. The callback
+ * returns true if it has taken over or closed the stream. If it returns false, it is called again
+ * when more bytes have arrived. */
 typedef bool (*tls_first_cb)(void *arg, struct env_stream *s, struct tls_origin from,
                              const uint8_t *bytes, size_t len);
 

@@ -19,7 +19,7 @@ struct tls_stream;
 #define RECORD_BYTES 16384
 
 struct tls {
-    struct env env; /* Must be the first member, because tls_env.c casts it to struct tls. */
+    struct env env; /* Must be first, because tls_env.c casts a struct env pointer to struct tls. */
     struct env_ops ops;
     struct env *inner;
     SSL_CTX *context;
@@ -34,11 +34,13 @@ struct tls {
     /* Streams that have received handshake data and are waiting for it to be processed. */
     QUEUE(struct tls_stream) handshakes;
     struct env_defer handshake_task;
-    /* `backoff` delays further handshakes so that the event loop can do other work. */
+    /* The timer `backoff` delays further handshakes, so that the event loop can do other work. The
+     * timer `sweep` checks for timeouts. */
     struct env_timer *backoff, *sweep;
     bool backing_off;
     struct log_limit failure_log;
-    /* Read buffer shared by all streams. Its contents are consumed immediately. */
+    /* Buffer for decrypted input. All streams can share it, because its contents are consumed
+     * immediately. */
     uint8_t record[RECORD_BYTES];
 
     /* The source of the certificate (see tls.c). */

@@ -103,7 +103,8 @@ static long bio_ctrl(BIO *bio, int what, long number, void *pointer)
     return what == BIO_CTRL_FLUSH;
 }
 
-/* Frees a stream, and completes a pending shutdown of TLS if it was the last one. */
+/* Frees a stream. If it was the last stream and tls_close() is waiting, calls the callback of
+ * tls_close(). */
 static void stream_free(struct tls_stream *s)
 {
     struct tls *t = s->tls;
@@ -130,8 +131,8 @@ static void send_encrypted(struct tls_stream *s)
     }
 }
 
-/* Removes the stream from the handshake queue and from the list of streams without an owner. Called
- * when the stream gets an owner or is closed. */
+/* Removes the stream from the handshake queue and from the list of streams that no server has taken
+ * over yet. Called when a server takes the stream over, or when the stream is closed. */
 static void leave_waiting_lists(struct tls_stream *s)
 {
     struct tls *t = s->tls;
@@ -146,8 +147,8 @@ static void leave_waiting_lists(struct tls_stream *s)
     }
 }
 
-/* Sends the remaining ciphertext and closes the underlying stream. The owner will be given
- * `status`. */
+/* Sends the remaining ciphertext and closes the underlying stream. `status` is later passed to the
+ * stream's `closed` callback. */
 static void close_inner(struct tls_stream *s, int status)
 {
     if (!s->closing) {
@@ -195,8 +196,8 @@ static void send_close_notify(struct tls_stream *s)
     ops_of(s)->stream_finish(s->inner);
 }
 
-/* Encrypts and sends the buffered plaintext while the underlying stream has space, and then
- * close_notify if the stream is finishing. */
+/* Encrypts and sends the buffered plaintext while the underlying stream has space. If the stream is
+ * finishing, sends close_notify after the last plaintext. */
 static void encrypt_pending(struct tls_stream *s)
 {
     if (s->plaintext.len == 0) {
@@ -360,7 +361,8 @@ static void deliver_plaintext(struct tls_stream *s)
     }
 }
 
-/* Delivers input that arrived while the stream was paused or had no owner. */
+/* Delivers input that arrived while the stream was paused, or before a server took the stream
+ * over. */
 static void deliver_buffered(void *arg)
 {
     struct tls_stream *s = arg;
@@ -505,8 +507,8 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     }
 }
 
-/* Encrypts more output when the underlying stream has drained, and notifies the owner once nothing
- * is left. */
+/* Encrypts more output when the underlying stream has drained, and calls this stream's `drained`
+ * callback once all output has been sent. */
 static void on_drained(void *arg)
 {
     struct tls_stream *s = arg;
@@ -532,7 +534,8 @@ static void on_ended(void *arg)
     }
 }
 
-/* Notifies the owner that the underlying stream has closed, and frees this stream. */
+/* Calls this stream's `closed` callback after the underlying stream has closed, and frees this
+ * stream. */
 static void on_closed(void *arg, int status)
 {
     struct tls_stream *s = arg;

@@ -27,9 +27,9 @@ struct backlog_writer {
     struct env_job job;
     bool busy, sync; /* Whether a job is running, and whether that job syncs the file. */
     bool unsynced;   /* Data was written after the last sync. */
-    bool lost;       /* The entries between `kept` and the tail were lost. */
-    /* The buffered records exceed their limit, and are discarded at the end of the current log
-     * entry. */
+    bool lost;       /* The messages after `kept` and before the tail were lost. */
+    /* True if the buffered records exceed their limit. They are then discarded at the end of the
+     * current log entry. */
     bool overflowing;
     bool mid_entry; /* The current entry has messages and is not finished. */
     bool failing;   /* A write error has been logged. */
@@ -38,9 +38,9 @@ struct backlog_writer {
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
     uint64_t tail_totals[MESSAGE_KINDS]; /* The number of messages of each kind before the tail. */
-    uint64_t last_reach_index;           /* The log index in the newest REACH record. */
+    uint64_t last_reach_index;           /* The log index in the newest progress (REACH) record. */
     uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
-    struct backlog_file file; /* The file that the batch goes to, as it was before the write. */
+    struct backlog_file file; /* The batch's target file, as it was before the write. */
     uint64_t full_id;         /* The previous file's ID if it needs a sync, or else 0. */
     bool dir_needs_sync;      /* A file was created, so the directory needs a sync. */
     uint64_t remove_end;      /* The job removes the files below this ID. */
@@ -73,8 +73,8 @@ static int sync_full_file(struct backlog *b)
     return code;
 }
 
-/* Appends the batch to the current backlog file, and syncs it if requested. A failed write is
- * truncated away. */
+/* Appends the batch of records to the current backlog file, and syncs the file if w->sync is set.
+ * After a failed write, the file is truncated to its previous length. */
 static int write_batch(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -168,8 +168,9 @@ static void drop_oldest(struct backlog *b)
     memmove(b->files, b->files + 1, b->count * sizeof *b->files);
 }
 
-/* Chooses the file for the next batch. Starts a new one if the newest is missing, full or
- * damaged. */
+/* Chooses the backlog file for the next batch of records. Starts a new file if there is none, or if
+ * the newest file is full or damaged. Also prepares a HEAD record for a new file, or to record a
+ * gap after lost messages. */
 static void choose_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -211,7 +212,7 @@ static void next_job(struct backlog *b, bool sync)
         choose_file(b);
         w->batch = w->tail;
         w->tail = empty;
-        w->lost = false; /* It is set again if this write fails. */
+        w->lost = false; /* job_done() sets `lost` again if this write fails. */
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -236,13 +237,16 @@ bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index
 
 uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
+/* Adds one message of the current log entry to the records that wait to be written (the "tail").
+ * While the tail exceeds its limit, messages are only counted, and are later recorded as lost. */
 void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
         if (!w->mid_entry) {
-            /* The time goes into a REACH record, because a MESSAGE record cannot be extended with
-             * another field. Every version ignores extra bytes in a REACH record. */
+            /* The time is stored in a progress (REACH) record, because a MESSAGE record cannot be
+             * extended with another field. Every version of Usher ignores extra bytes in a REACH
+             * record. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -252,8 +256,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     b->totals[m->kind]++;
 }
 
-/* Records that all messages up to log entry `index` have been added, and starts writing any new
- * ones. */
+/* Records that all messages up to log entry `index` have been added, and starts writing the new
+ * messages to disk. */
 void backlog_finish_entry(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
@@ -275,7 +279,8 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
     next_job(b, false);
 }
 
-/* Records that the messages up to log entry `index` are lost, except for those already added. */
+/* Records a gap in the backlog: the messages up to log entry `index` that have not been added yet
+ * are lost. */
 void backlog_skip(struct backlog *b, uint64_t index)
 {
     if (index <= b->reached) {
@@ -331,7 +336,8 @@ static int by_id(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Loads the list of files. A file with a damaged HEAD is skipped, and its messages become a gap. */
+/* Builds the list of backlog files from the file IDs in `ids`. A file whose initial HEAD record is
+ * damaged is skipped, and its messages count as lost. */
 static int read_files(struct backlog *b, struct buf *ids, struct error *e)
 {
     struct backlog_writer *w = b->writer;

@@ -16,23 +16,27 @@
 
 struct backlog;
 
-/* Opens or creates the backlog under `dir`. It blocks. `applied` is the newest entry in the node's
- * state. `grown` is called whenever there is more to read. */
+/* Opens or creates the backlog under `dir`. This call blocks. `applied` is the index of the newest
+ * log entry in the node's state. The callback `grown` is called whenever there are new messages to
+ * read. */
 int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
                  void *arg, struct backlog **out, struct error *e);
 /* Frees the backlog. None of its background jobs may be running. */
 void backlog_free(struct backlog *b);
 
-/* To add an entry, call backlog_put() for each of its messages and then backlog_finish_entry().
- * Skip the entry if backlog_needs_entry() returns false, because the files already have it. */
+/* To add a log entry's messages, call backlog_put() for each of them and then
+ * backlog_finish_entry(). Skip the log entry if backlog_needs_entry() returns false, because the
+ * files already have its messages. */
 bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_finish_entry(struct backlog *b, uint64_t index);
-/* Records a gap: messages up to this entry are unknown, except for those already added. */
+/* Records a gap: the messages up to log entry `index` that have not been added yet are lost. */
 void backlog_skip(struct backlog *b, uint64_t index);
-/* Removes the files that hold only entries up to `index`, which all receivers have accepted. */
+/* Removes the files that hold only messages up to log entry `index`. All receivers must have
+ * accepted those messages. */
 void backlog_drop(struct backlog *b, uint64_t index);
-/* Records the newest entry reached and syncs the file. Call it once a second. */
+/* Records the index of the newest processed log entry in the backlog file, and syncs the file. Call
+ * it once a second. */
 void backlog_tick(struct backlog *b);
 uint64_t backlog_last_index(const struct backlog *b);
 

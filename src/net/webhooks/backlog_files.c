@@ -55,8 +55,8 @@ void record_put_message(struct buf *b, const struct change_message *m)
     end_record(b, at);
 }
 
-/* Appends a record that marks all messages up to log entry `index` as written. `time_ms` is the
- * time of the messages after it, or 0. */
+/* Appends a progress (REACH) record, which states that all messages up to log entry `index` have
+ * been written. `time_ms` is the time of the messages that follow the record, or 0. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
 {
     size_t at = begin_record(b, RECORD_REACH);
@@ -134,8 +134,9 @@ static int read_head(struct span bytes, struct backlog_file *f, const char *path
     return 0;
 }
 
-/* Scans a file's records from offset `at`, to find the last log index covered, the message counts
- * by kind and the file's valid length. */
+/* Scans a backlog file's records from offset `at`. Stores the last log index that the file covers
+ * in *reached, the message counts by kind in `totals`, and the length of the file's valid part in
+ * f->bytes. */
 static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint64_t *reached,
                       uint64_t totals[MESSAGE_KINDS])
 {

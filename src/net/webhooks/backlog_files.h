@@ -11,8 +11,9 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    RECORD_HEAD = 1, /* Holds `from`, `unknown` and the number of earlier messages of each kind. */
-    RECORD_MESSAGE,  /* Holds a message's index, number, event, kind and body. */
+    /* Starts a file or marks a gap. Holds `from`, `unknown` and the message totals. */
+    RECORD_HEAD = 1,
+    RECORD_MESSAGE, /* Holds a message's index, number, event, kind and body. */
     /* Holds a log index and an optional time. All messages up to that index precede this record. */
     RECORD_REACH
 };
@@ -26,8 +27,8 @@ struct backlog_file {
 
 /* A decoded record. The message body points into the input. */
 struct backlog_entry {
-    /* The kind of record. It is 0 if the record is incomplete (`wanted` is then its size) or
-     * damaged (`wanted` is then 0). */
+    /* The kind of record (enum backlog_record), or 0 if the record could not be decoded. In that
+     * case, `wanted` is the full size of an incomplete record, or 0 for a damaged record. */
     int record;
     size_t wanted;
     uint64_t from, unknown;
@@ -37,7 +38,8 @@ struct backlog_entry {
 
 void record_put_head(struct buf *b, const struct backlog_file *f);
 void record_put_message(struct buf *b, const struct change_message *m);
-/* `time_ms` is the time of the messages that follow the record, or 0. */
+/* Appends a progress (REACH) record for log entry `index`. `time_ms` is the time of the messages
+ * that follow the record, or 0. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms);
 /* Decodes the record at the start of `bytes`. Returns its length, or 0 if it is incomplete or
  * damaged. */
@@ -58,13 +60,14 @@ struct backlog {
 
 #define BACKLOG_PATH_BYTES 4400
 void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);
-/* Reads a file's HEAD. It blocks. With `whole`, it also reads the other records, sets *reached and
- * `totals`, and truncates a torn write. Returns ERR_CORRUPT if the file has no valid HEAD. */
+/* Reads the HEAD record of the backlog file f->id into `f`. This call blocks. If `whole` is true,
+ * also reads the other records, sets *reached and `totals`, and removes an incomplete record from
+ * the end of the file. Returns ERR_CORRUPT if the file has no valid HEAD record. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e);
 
-/* Truncates a file and syncs it immediately. Otherwise the removed bytes could reappear after newer
- * records following a power loss. */
+/* Truncates a file and syncs it immediately. Without the sync, a power loss could bring the removed
+ * bytes back behind newer records. */
 int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct error *e);
 
 #endif

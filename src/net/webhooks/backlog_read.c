@@ -32,8 +32,8 @@ uint64_t backlog_cursor_index(const struct backlog_cursor *p)
     return p->number == UINT32_MAX ? p->index : p->index - 1;
 }
 
-/* Returns the newest file that starts at or before the cursor, or the oldest file if there is
- * none. */
+/* Returns the position in b->files of the newest file that starts at or before the cursor. If no
+ * file does, returns the position of the oldest file. */
 static size_t find_file(const struct backlog *b, const struct backlog_cursor *p)
 {
     size_t i = b->count;
@@ -72,6 +72,7 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     return p->at < b->files[i].bytes ? &b->files[i] : NULL;
 }
 
+/* Returns the number of messages after the cursor `p` whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
     const uint64_t *before = p->begun ? p->totals : NULL;
@@ -87,7 +88,8 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
 
 /* ---- Decoding a chunk ------------------------------------------------------------------------ */
 
-/* Processes a file's HEAD record, and reports a gap if messages before the file were missed. */
+/* Processes a HEAD record, which starts a file or marks a gap. If messages between the cursor and
+ * this record are lost, reports the gap to the reader's callback and moves the cursor past it. */
 static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
@@ -102,7 +104,8 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
     }
 }
 
-/* Passes a message to the reader and advances the cursor, unless the cursor is already past it. */
+/* Passes a message to the reader's callback and advances the cursor. A message that the cursor has
+ * already passed is skipped. */
 static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
 {
     struct backlog_cursor *p = r->cursor;

@@ -6,7 +6,7 @@
 
 struct backlog_cursor {
     uint64_t index;  /* All log entries before this one have been read. */
-    uint32_t number; /* The next message of that entry, or UINT32_MAX if all have been read. */
+    uint32_t number; /* The next message of entry `index`, or UINT32_MAX if all have been read. */
     uint64_t file, at;
     uint64_t time_ms; /* The time of the messages that follow, from the last REACH record. */
     size_t wanted;    /* The size of the next record if it exceeds one read, or else 0. */
@@ -15,7 +15,7 @@ struct backlog_cursor {
 };
 /* Positions the cursor after the entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
-/* Returns the newest entry that has been read completely. */
+/* Returns the index of the newest log entry whose messages have all been read. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p);
 /* Returns the number of messages after the cursor whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds);
@@ -28,8 +28,9 @@ struct backlog_handlers {
     void (*done)(void *arg); /* Called once, after the cursor has advanced. */
 };
 
-/* Reads about BACKLOG_READ_BYTES on a worker. The cursor must stay valid until `done` is called.
- * Returns NULL if there is nothing to read now. */
+/* Starts reading about BACKLOG_READ_BYTES on a background thread, and later passes the messages to
+ * the handlers in `on`. The cursor must stay valid until `done` is called. Returns a handle for
+ * backlog_cancel_read(), or NULL if there is nothing to read now. */
 struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
                                      const struct backlog_handlers *on, void *arg);
 /* Cancels the callbacks of a read, so that its cursor can be freed. `r` may be NULL. */

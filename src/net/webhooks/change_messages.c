@@ -54,7 +54,7 @@ struct order_change {
     const struct order *order; /* NULL before the first change */
     uint32_t event;            /* The event's number, or 0 for several events. */
     bool same_seats;           /* The order's seats did not change. */
-    struct buf freed;          /* The released places, as comma-separated JSON objects. */
+    struct buf freed; /* The released seats and standing places, as comma-separated JSON objects. */
 };
 
 struct message_builder {
@@ -66,7 +66,8 @@ struct message_builder {
     uint32_t ledger_first, ledger_count; /* The ledger entries that this log entry adds. */
     struct buf removed; /* The length-prefixed IDs of removed events, whose messages come last. */
     struct buf offers;  /* The length-prefixed IDs of the holds that a waiting list offered. */
-    /* The check-ins as length-prefixed JSON objects. Their messages follow those of orders. */
+    /* The check-ins as length-prefixed JSON objects. Their messages are emitted after the order
+     * messages. */
     struct buf check_ins;
     struct order_acts acts;
     struct order_change change;
@@ -99,8 +100,9 @@ static bool is_wanted(const struct message_builder *t, int kind)
 
 /* ---- Orders ---------------------------------------------------------------------------------- */
 
-/* Records the order of a `wait` event, which the waiting list emits for each hold that it offers
- * (lua/engine/waiting_list.lua). The payload is stored in the log as JSON. */
+/* Records the ID of a hold that the waiting list has offered to a customer. `payload` is the JSON
+ * of the `wait` notification that the waiting list writes to the log for each offer
+ * (lua/engine/waiting_list.lua). */
 static void add_offer(struct message_builder *t, struct span payload)
 {
     struct json_scan s;
@@ -149,8 +151,8 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
     }
 }
 
-/* Builds the body of an order message in t->body. An order that is still active also lists the
- * seats that it gave up. */
+/* Builds the body of an order message in t->body. If the order is still held or booked, the body
+ * also lists the seats that were released from it. */
 static void write_order(struct message_builder *t, int kind, const struct order *o)
 {
     struct buf *b = &t->body, *freed = &t->change.freed;
@@ -166,7 +168,9 @@ static void write_order(struct message_builder *t, int kind, const struct order 
     t->failed = t->failed || freed->failed;
 }
 
-/* Emits the message for the order whose seat changes were being collected, if there is one. */
+/* Emits the message for the order whose seat changes have been collected in t->change. Does nothing
+ * if no order is being collected, or if this version of the order is only an intermediate step
+ * (ACT_STEP). */
 static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
@@ -227,8 +231,9 @@ static void on_change(void *arg, const struct change *c)
 
 /* ---- Payments and refunds -------------------------------------------------------------------- */
 
-/* Emits a webhook message for a payment or refund. A backdated payment gets no message, because it
- * comes from an import or from an order of an older version and did not happen now. */
+/* Emits a webhook message for the ledger entry `serial` if it is a payment or refund. A backdated
+ * payment gets no message, because it did not happen now. Such a payment comes from an import, or
+ * from an order that an older version of Usher created. */
 static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -273,7 +278,8 @@ static void emit_event(struct message_builder *t, struct span id)
     t->number++;
 }
 
-/* Emits a ticket.admitted message. lua/commands/admission.lua has written its data to the log. */
+/* Emits a ticket.admitted message. `data` is the JSON that lua/commands/admission.lua has written
+ * to the log for the check-in. */
 static void emit_check_in(struct message_builder *t, struct span data)
 {
     char id[ID_BYTES_MAX + 1] = "";
@@ -289,8 +295,9 @@ static void emit_check_in(struct message_builder *t, struct span data)
     t->number++;
 }
 
-/* Decodes one transaction's effects, emitting event messages and recording what is needed for the
- * other messages. */
+/* Decodes one transaction's effects. Emits a message for each created or changed event immediately.
+ * Removed events, waiting list offers, check-ins and effects on orders are recorded in `t`, and
+ * their messages are emitted later. */
 static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
 {
     struct reader r;

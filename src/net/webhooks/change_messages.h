@@ -42,8 +42,8 @@ struct change_message {
     /* The message's position among those of its log entry, from 0. Messages that no webhook
      * subscribes to are counted too. */
     uint32_t number;
-    /* The event's number, or 0 for several events. The messages of one event are delivered in
-     * order. */
+    /* The number of the event that the message is about, or 0 if it is about several events. The
+     * messages of one event are delivered in order. */
     uint32_t event;
     uint8_t kind;
     struct span body;
@@ -56,8 +56,9 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg);
 /* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}, which reports that
- * the messages between two entries are lost. The receiver should reload the listed events, or all
- * of them if `events` is null. Returns false if no event has changed. */
+ * the messages between the log entries `after` and `index` are lost. The receiver should reload the
+ * listed events, or all events if `events` is null. Returns false if no event has changed since
+ * `after`. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
 
 #endif

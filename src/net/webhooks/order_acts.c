@@ -1,6 +1,9 @@
-/* A policy amends an order's metadata, price and fields after the effect that created or changed
- * the order. Such an amendment is merged into that change. An amendment without an earlier effect
- * on the order is a change of its own. */
+/* Finds the effect that caused each change of an order, so that its webhook message gets the right
+ * type.
+ *
+ * A policy may amend an order's metadata, price and fields after the effect that created or changed
+ * the order. Such an amendment is reported in the same message as that effect. An amendment without
+ * an earlier effect on the order counts as a separate change. */
 #include "net/webhooks/order_acts.h"
 
 #include <string.h>
@@ -8,10 +11,11 @@
 #include "store/order_fields.h"
 
 /* One recorded effect on an order. It is encoded as a u32 transaction number, a u8 effect and the
- * order's ID. EFFECT_AMEND adds the metadata and the price, each preceded by a flag, and the flag
- * `belongs`, which is set if an earlier effect of the transaction changed the same order.
- * EFFECT_ORDER_FIELDS adds its patch and the booking time, and never causes a message of its
- * own. */
+ * order's ID. Two kinds of effect have more data:
+ * - EFFECT_AMEND adds the metadata and the price, each preceded by a flag, and then `belongs`.
+ *   `belongs` is true if an earlier effect of the same transaction changed the same order.
+ * - EFFECT_ORDER_FIELDS adds its patch and the booking time. It never causes a message of its
+ *   own. */
 struct order_act {
     uint32_t transaction;
     uint8_t effect; /* An enum effect_kind, or ACT_STEP. */
@@ -99,7 +103,8 @@ void acts_put(struct order_acts *a, const struct effect *f)
         put_act(a, f->kind, f->id2);
         break;
     case EFFECT_RESEAT:
-        /* In a swap, the first order gives up its seats first and gets the new ones last. */
+        /* In a swap, the first order releases its seats before the second order moves, and gets its
+         * new seats afterwards. The release is an intermediate step without a message. */
         if (f->id2.len > 0) {
             put_act(a, ACT_STEP, f->id);
             put_act(a, f->kind, f->id2);
@@ -112,7 +117,9 @@ void acts_put(struct order_acts *a, const struct effect *f)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* Returns a copy of the order with one amendment or change of fields applied. */
+/* Returns a copy of the order to which the recorded effect `act` has been applied. `act` changes
+ * the order's metadata, price or fields. The copy is stored in a->amended. If memory runs out,
+ * returns `o` unchanged. */
 static const struct order *apply_act(struct order_acts *a, const struct order *o,
                                      const struct order_act *act)
 {
@@ -136,8 +143,9 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     return copy;
 }
 
-/* Returns the order with the later changes that the same transaction made to its metadata, price
- * and fields. `r` is positioned after the effect that produced the version `o`. */
+/* Applies to the order `o` the changes of metadata, price and fields that follow in the same
+ * transaction, and returns the result. `r` must be positioned after the recorded effect that
+ * produced this version of the order. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {

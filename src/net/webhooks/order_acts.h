@@ -1,5 +1,6 @@
-/* Records the effects of an entry that concern orders ("acts"), in sequence. The store reports how
- * an order changed, and the acts supply the cause. */
+/* Records, in sequence, the effects of a log entry that concern orders. A recorded effect is called
+ * an "act". The store reports only how an order changed, and the acts show which effect caused the
+ * change. */
 #ifndef USHER_NET_ORDER_ACTS_H
 #define USHER_NET_ORDER_ACTS_H
 
@@ -9,7 +10,7 @@
 
 struct order_acts {
     struct buf list;       /* The recorded effects on orders, encoded by order_acts.c. */
-    struct buf amended[2]; /* Two copies of a struct order with its trailing data, used in turn. */
+    struct buf amended[2]; /* Storage for amended copies of an order. The two buffers alternate. */
     uint32_t transaction;
     size_t begin; /* The offset in `list` of the current transaction. */
     size_t taken; /* The offset after the effect that acts_find_cause() last returned. */

@@ -1,9 +1,10 @@
-/* Delivers messages to one receiver. Messages that were read from the backlog wait in an ordered
- * window until the receiver accepts them. A message can be sent when no earlier message of its
- * event is in the window.
+/* Delivers messages to one receiver. Messages that were read from the backlog wait in a bounded
+ * queue, the "window", until the receiver accepts them. A message can be sent when the window has
+ * no earlier message about the same event.
  *
  * If a response is lost, the message is sent again with the same ID. A message that is rejected
- * repeatedly blocks its event, and blocks the other events once the window is full. */
+ * repeatedly blocks the later messages about its event. Once the window is full, it also blocks the
+ * messages about other events. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhook.h"
 
@@ -89,8 +90,8 @@ static void remove_post(struct webhook *w, struct webhook_post *p)
     mem_free(p);
 }
 
-/* Queues a backlog message if the webhook subscribes to its kind. If `missed` is true, queues a
- * notice of the gap instead. */
+/* Queues a message from the backlog if the webhook subscribes to its kind. If `missed` is true, `m`
+ * stands for lost messages, and a "missed" notice for the receiver is queued instead. */
 static void on_message(void *arg, const struct change_message *m, bool missed)
 {
     struct webhook *w = arg;
@@ -154,8 +155,8 @@ static void record_success(struct webhook *w)
     w->pause_ms = 0;
 }
 
-/* Schedules a retry of a message with backoff, and pauses the webhook after repeated failures.
- * `requested_ms` is the receiver's Retry-After. */
+/* Schedules a retry of the failed message `p` with backoff, and pauses the whole webhook after
+ * repeated failures. `requested_ms` is the delay from the receiver's Retry-After header, or 0. */
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
     uint64_t now = now_of(w), pause = retry_delay_ms(w, ++p->tries);
@@ -179,7 +180,8 @@ static void on_reply(void *arg, const struct http_reply *r)
     p->sending = false;
     w->in_flight--;
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
-    /* The status alone decides. The body is never used, so it may be truncated or too large. */
+    /* Only the HTTP status determines the outcome. The body is never used, so a truncated or
+     * oversized body is not a failure. */
     if (r->status == 0) {
         (void)snprintf(w->last_text, sizeof w->last_text, "%s",
                        r->reason != NULL ? r->reason : "no final status");
@@ -214,7 +216,9 @@ static void format_message_id(const struct webhook_post *p, char *out, size_t ca
     }
 }
 
-/* Signs a message and sends it with the Standard Webhooks headers. Returns 0, or an error if the
+/* Signs the queued message `p` and starts an HTTP POST of it to the webhook's URL, with the headers
+ * of the Standard Webhooks specification. on_reply() gets the response. The request is marked
+ * `own`, which exempts it from the limit on scripts' open requests. Returns 0, or an error if the
  * request could not be started. */
 static int call_receiver(struct webhook *w, struct webhook_post *p, struct error *e)
 {
@@ -240,8 +244,8 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
                                     .headers = headers,
                                     .body = body,
                                     .has_body = true,
-                                    .deduplicated =
-                                        true, /* The receiver uses webhook-id for this. */
+                                    /* Resending is safe: webhook-id identifies duplicates. */
+                                    .deduplicated = true,
                                     .own = true,
                                     .cb = on_reply,
                                     .arg = p };
@@ -264,8 +268,9 @@ static void post(struct webhook *w, struct webhook_post *p)
     }
 }
 
-/* Returns whether an earlier message must be delivered first. A message for several events (event
- * 0) waits for all earlier messages, and all later ones wait for it. */
+/* Returns true if the message `p` must wait for an earlier message about the same event. A message
+ * about several events (event 0) waits for all earlier messages, and all later messages wait for
+ * it. */
 static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 {
     for (const struct webhook_post *q = w->window.first; q != p; q = q->next) {
@@ -276,8 +281,8 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
     return false;
 }
 
-/* Sends the messages that are due. Returns the time of the next attempt, or UINT64_MAX if only a
- * response or a new message can trigger one. */
+/* Sends the queued messages that are due. Returns the time of the next attempt, or UINT64_MAX if no
+ * attempt is possible before a response or a new message arrives. */
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
@@ -318,8 +323,10 @@ static void on_time(void *arg) { resume_sending(arg); }
 
 /* ---- Public functions ------------------------------------------------------------------------ */
 
+/* Resumes sending, because the backlog has new messages. */
 void webhook_wake(struct webhook *w) { resume_sending(w); }
 
+/* Starts sending the messages after log entry `index`, and discards any earlier delivery state. */
 void webhook_begin(struct webhook *w, uint64_t index)
 {
     struct cluster_status st;
@@ -334,6 +341,7 @@ void webhook_begin(struct webhook *w, uint64_t index)
     resume_sending(w);
 }
 
+/* Stops sending, cancels open requests and empties the queue of undelivered messages. */
 void webhook_end(struct webhook *w)
 {
     w->sending = w->ended = false;

@@ -39,8 +39,8 @@ struct webhook_state {
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
-    /* The number of messages read from the backlog so far. A change in it means that `delivered`
-     * should be saved. */
+    /* The number of messages read from the backlog so far. When this number changes, `delivered`
+     * should be saved in a new checkpoint. */
     uint64_t messages;
     uint64_t waiting;
     uint64_t since_ms;     /* The time of the oldest undelivered message, or 0. */

@@ -54,6 +54,8 @@ uint64_t checkpoint_read_retry(const struct tracked_webhook *x)
     return value;
 }
 
+/* Returns the webhook's status for its checkpoint. "ended" means that a 410 response has stopped
+ * the webhook. */
 static const char *state_name(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     if (x->ended) {
@@ -70,7 +72,8 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-/* Returns the log index to save as delivered. It no longer advances once the webhook is stopped. */
+/* Returns the log index that a checkpoint records as delivered. After a 410 response has stopped
+ * the webhook (x->ended), the index stays at its last saved value. */
 static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     return x->ended ? x->checkpoint_index : s->delivered;
@@ -92,9 +95,11 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     buf_put_u8(b, '}');
 }
 
+/* Returns a number that grows whenever the webhook reads or delivers a message. */
 static uint64_t progress(const struct webhook_state *s) { return s->sent + s->messages; }
 
-/* Records the checkpoint that was saved, or logs the first of a series of failures. */
+/* Handles the result of saving a checkpoint. On success, remembers the saved values. A failure is
+ * logged, unless the previous attempt failed too. */
 static void on_saved(struct request *r, const struct answer *a)
 {
     struct tracked_webhook *x = r->arg;
@@ -139,8 +144,8 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
 }
 
 /* Returns whether to save a checkpoint now. `age_ms` is the time since the last save. A change of
- * status, which a new leader must know, is saved immediately. Delivery progress is saved only
- * periodically. */
+ * the webhook's status (sending, failing or ended) is saved immediately, because a new leader must
+ * know it. Delivery progress is saved only periodically. */
 static bool should_save(const struct tracked_webhook *x, const struct webhook_state *s,
                         uint64_t age_ms)
 {
@@ -156,7 +161,8 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
-        /* A checkpoint that was saved during an attempt lacks the time of the next one. */
+        /* A checkpoint that was saved during a delivery attempt lacks the time of the next
+         * attempt. */
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }

@@ -9,8 +9,8 @@
 #define WEBHOOK_KEY_BYTES_MAX 80
 
 struct webhook_checkpoint {
-    /* The last delivered log index, and the time at which a 410 response stopped the webhook, or
-     * 0. */
+    /* `index` is the log index up to which all messages were delivered. `ended_ms` is the time at
+     * which a 410 response stopped the webhook, or 0. */
     uint64_t index, ended_ms;
 };
 
@@ -20,8 +20,8 @@ struct tracked_webhook {
     const struct config_webhook *config;
     char key[WEBHOOK_KEY_BYTES_MAX], retry_key[WEBHOOK_KEY_BYTES_MAX];
     bool ended;
-    /* The time at which the webhook was stopped, and the last value of retry_key that was acted
-     * on. */
+    /* `ended_ms` is the time at which a 410 response stopped the webhook. `retried` is the time of
+     * the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
     /* The newest committed checkpoint, and the state that it recorded. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
@@ -39,7 +39,8 @@ struct tracked_webhook {
 bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out);
 /* Returns the time of the last `webhooks --retry`, from the key `webhooks/NAME/retry`, or 0. */
 uint64_t checkpoint_read_retry(const struct tracked_webhook *x);
-/* Resets the progress baseline when this node starts sending. */
+/* Records the current progress and time as the baseline for the next checkpoint. Call it when this
+ * node starts sending. */
 void checkpoint_begin(struct tracked_webhook *x);
 /* Saves a checkpoint if the last one is out of date. Call it once a second. */
 void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_state *s);

@@ -43,8 +43,8 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Resumes a webhook from its saved checkpoint, unless it was stopped and no retry has been
- * requested since. */
+/* Starts delivery for a webhook from its saved checkpoint. If a 410 response has stopped the
+ * webhook ("ended"), it stays stopped unless an operator has requested a retry since then. */
 static void begin(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
@@ -65,7 +65,9 @@ static void begin(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_begin(x);
 }
 
-/* Restarts or retries a webhook if an operator has requested that since the last check. */
+/* Handles a `webhooks --retry` that an operator has run since the last check. A webhook that a 410
+ * response has stopped is restarted, and any other webhook retries its failed messages
+ * immediately. */
 static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
 {
     uint64_t requested = checkpoint_read_retry(x);
@@ -101,9 +103,9 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_save_if_stale(x, &s);
 }
 
-/* Drops the messages that every receiver has accepted according to the committed checkpoints. A
- * leader's own store may hold uncommitted ones. Nothing is dropped while a webhook has no
- * checkpoint. */
+/* Removes from the backlog the messages that every receiver has accepted according to the committed
+ * checkpoints. The leader uses the checkpoints that it remembers as committed, because its store
+ * may hold uncommitted ones. Nothing is removed while a webhook has no checkpoint. */
 static void drop_delivered(struct webhooks *w)
 {
     uint64_t least = UINT64_MAX;
@@ -240,6 +242,8 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
+/* Creates one configured webhook, and sets the store keys of its checkpoint and its retry
+ * requests. */
 static int add_webhook(struct webhooks *w, const struct config_webhook *config, struct error *e)
 {
     struct tracked_webhook *x = &w->list[w->count];

@@ -15,7 +15,8 @@ struct webhooks;
 
 struct webhooks_options {
     struct env *env;
-    /* The configuration, which must outlive the webhooks, like all options. */
+    /* The profile's webhook settings. Everything that these options point to must outlive the
+     * webhooks. */
     const struct config_outgoing *config;
     const char *venue_zone; /* The venue's time zone, as in policy_options. */
     struct http_client *client;

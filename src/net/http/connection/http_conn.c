@@ -66,8 +66,9 @@ static void reject_malformed(struct http_conn *c)
     reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
-/* Checks that an https URL was requested over TLS, or through a trusted gateway that received it
- * over TLS (RFC 9110, 7.4). Otherwise rejects the request and returns false. */
+/* Returns true unless the request is for an https URL but arrived unencrypted (RFC 9110, 7.4). A
+ * request that a trusted gateway received over TLS counts as encrypted. Before returning false,
+ * rejects the request. */
 static bool check_scheme(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {
@@ -79,8 +80,8 @@ static bool check_scheme(struct http_exchange *x)
     return false;
 }
 
-/* Handles a complete request head. It authenticates the request and decides whether to accept it
- * before the body is read. */
+/* Handles a request whose request line and headers have arrived. Authenticates the request and
+ * decides whether to accept it before the body is read. */
 static void on_head_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
@@ -220,7 +221,7 @@ static void drop_slow_client(struct http_conn *c)
 }
 
 /* Disconnects the client with the most unsent output. Without this, many clients that each stay
- * below their own limit could exhaust memory. */
+ * below their own limit could exhaust memory. `largest` is any connection of the server. */
 static void drop_largest_backlog(struct http_conn *largest)
 {
     for (struct http_conn *c = largest->server->conns; c != NULL; c = c->next) {

@@ -66,9 +66,9 @@ struct http_exchange {
     struct http_stream *stream; /* Set for an event stream (http_stream.c). */
     struct http_work *work;     /* Set while waiting for a background job. */
     struct shop_request *shop;  /* Set for a request to the shop (http_shop.c). */
-    struct route_call *route;   /* Set for a request to a plugin (http_plugin.c). */
+    struct route_call *route;   /* The call of a plugin's HTTP route, or NULL (http_plugin.c). */
     bool route_streams;         /* The plugin's response is a stream that has not ended. */
-    bool cut_off; /* The response ends by closing the connection, once its bytes have been sent. */
+    bool cut_off; /* True if the connection closes once the partial response has been sent. */
 };
 
 typedef void (*http_work_fn)(struct http_work *w);
@@ -96,17 +96,20 @@ struct http_conn {
     struct env_stream *stream;
     struct env_defer flush;
     struct http_reader reader;
-    /* The exchange whose request is being read. It joins the list once its head is complete. */
+    /* The exchange whose request is being read. It joins `pipeline` once its headers are
+     * complete. */
     struct http_exchange *reading;
     QUEUE(struct http_exchange) pipeline;
     size_t exchanges, bytes; /* Number of exchanges, and the total size of their requests. */
     struct buf in;           /* Input that has been received but not parsed yet. */
     struct buf out;
     size_t queued; /* Bytes passed to the stream that the client has not read yet. */
-    /* Total bytes passed to the stream, and total bytes sent as of the last sweep. */
+    /* Total bytes passed to the stream, and how many of them had been sent at the last timeout
+     * check. */
     uint64_t written, sent;
     uint64_t sent_ms; /* Time at which `sent` last increased. */
-    /* Start times of the incomplete request and of its incomplete head, or 0. */
+    /* The times at which the current request and its headers began to arrive. Each is 0 once that
+     * part is complete. */
     uint64_t request_start_ms, head_start_ms;
     uint64_t idle_ms; /* Time at which the connection became idle or sent its FIN. */
     /* seen_index is the newest log index that this connection has seen, which lets it read its own
@@ -137,7 +140,8 @@ struct http {
     QUEUE(struct login_job) login_jobs;
     char date[32]; /* Cached value of the Date header. */
     uint64_t date_s;
-    /* Cached OpenAPI 3.1 and 3.2 documents, built when registry_changes() was openapi_of. */
+    /* Cached OpenAPI 3.1 and 3.2 documents. `openapi_of` is the value of registry_changes() for
+     * which they were built. */
     struct buf openapi[2];
     uint64_t openapi_of;
     struct cached_page_file
@@ -146,17 +150,19 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
-    /* Counter from which a guest's provisional hold gets a unique name in the quota table. */
+    /* Counter for naming provisional holds, which count a guest's requested seats toward the quotas
+     * while the command runs. */
     uint64_t shop_holds;
     struct proxies *proxies;
-    struct route_rates *route_rates; /* NULL until a plugin's route first needs it. */
+    struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
     struct login_throttle *throttle; /* NULL until the first login. */
     uint64_t failures_second;        /* The second that failures_logged refers to. */
     unsigned failures_logged; /* Number of failed logins in that second, for limiting log output. */
     void (*exchange_cleanup)(
         struct http_exchange *x); /* Called just before an exchange is freed. */
-    /* Scheduled whenever something ends that http_drain() or http_close() may be waiting for. */
+    /* Scheduled whenever a connection or a background job ends, because http_drain() or
+     * http_close() may be waiting for it. */
     struct env_defer end;
     bool closing, draining;
     void (*drained)(void *arg);
@@ -168,17 +174,18 @@ struct http {
 /* The following functions are grouped by file. Each file calls only the files listed before it. */
 
 /* http_exchange.c */
-/* Flushes at the end of this event loop iteration. */
+/* Schedules sending the connection's output at the end of this event loop iteration. */
 void http_conn_schedule_flush(struct http_conn *c);
-/* Returns NULL if out of memory. */
+/* Creates an exchange for the connection's next request, without queueing it. Returns NULL if out
+ * of memory. */
 struct http_exchange *exchange_new(struct http_conn *c);
 void exchange_free(struct http_exchange *x);
 /* Updates the byte totals after the request has grown. */
 void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
-/* Stops reading the current request, which was rejected after its head. If `must_close` is true,
- * for example because a body follows, the connection ends after the response. */
+/* Stops reading the current request, which was rejected after its headers. If `must_close` is true,
+ * for example because a body follows, the connection closes after the response. */
 void exchange_rejected(struct http_conn *c, bool must_close);
 /* Returns the buffer to append the response to. The response may be written in pieces until
  * exchange_done() is called. */
@@ -193,8 +200,8 @@ void exchanges_collect(struct http_conn *c);
  * this function returns. */
 void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
 
-/* http_response.c: a function that sends a complete response also completes the exchange, which may
- * free it. */
+/* http_response.c: each function that sends a complete response also completes the exchange, so `x`
+ * may be freed when the function returns. */
 /* Adds a header of any length to the response, which must not have been written yet. Control bytes
  * in the value become spaces. */
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
@@ -231,7 +238,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
 int problem_status(const struct error *e, bool has_key);
 
 /* http_guard.c: decides whether to accept a request before its body is read, and sets x->user.
- * Returns false if it rejected the request or if conn->login is still checking the credentials. */
+ * Returns false if the request has already received a response, or if conn->login is still checking
+ * the credentials. */
 bool guard_accepts(struct http_exchange *x);
 /* Returns true if a local request without credentials can have admin access. */
 bool guard_trusts_local(const struct http *h);
@@ -286,23 +294,23 @@ bool method_matches(const struct http_exchange *x, const char *method);
 void respond_no_route(struct http_exchange *x, bool reads, bool writes);
 
 /* http_paging.c */
-/* Returns true if the query is a cursor instead of arguments. */
+/* Returns true if the URL's query is a pagination cursor instead of command arguments. */
 bool paging_has_cursor(const struct http_exchange *x);
 /* Appends the options that the cursor encodes to x->args. Returns false after responding with an
  * error. */
 bool paging_put_args(struct http_exchange *x, const char *command);
-/* Returns the prefetched page for the request's cursor, or *a if there is none. The result is valid
- * until the response has been sent. */
+/* Returns the prefetched list page for the request's pagination cursor, or *a if no such page is
+ * cached. The result is valid until the response has been sent. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a);
-/* Adds a Link header for the next page, and Usher-Changed-Since if the state has changed since the
- * first page. */
+/* Adds a Link header for the next page of a list. Also adds the header Usher-Changed-Since if the
+ * state has changed since the first page was read. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a);
 /* Frees prefetched pages that have expired or exceed the memory limit. */
 void paging_drop(struct http *h, uint64_t now_ms);
 
 /* Responses to reads (http_paging.c) */
-/* Returns the JSON of a response without its closing `,"index":N}`, or all of it if it does not end
- * that way. ETags leave the index out, because it changes with every log entry. */
+/* Returns the JSON of a response without its closing `,"index":N}`, or the whole JSON if it does
+ * not end that way. ETags leave the index out, because it changes with every log entry. */
 struct span without_index(const struct answer *a);
 /* Sends the result of a read, or 304 if the client's cached copy is current. `shown` is the body,
  * and its first `tagged_len` bytes determine the ETag. `a` is the command's response, for the
@@ -317,8 +325,9 @@ void on_read_result(struct http_exchange *x, const struct answer *a);
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
 /* Gets the body as JSON text, without a byte order mark. */
 bool read_json_body(struct http_exchange *x, struct span *json);
-/* These two fill x->args with a command and its arguments, taken from a JSON object or from the
- * URL. For a URL, `parts` holds the leading positional arguments. */
+/* These two functions fill x->args with a command and its arguments, taken from a JSON object or
+ * from the URL. `key` is the idempotency key, or empty. For a URL, `parts` holds the leading
+ * positional arguments. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json,
                     struct span key);
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
@@ -333,7 +342,8 @@ void http_stream_tick(struct http_exchange *x, uint64_t now);
 /* Ends the stream because the node is stopping, so that the client reconnects elsewhere. May free
  * `x`. */
 void http_stream_end(struct http_exchange *x);
-/* Resumes a full stream after its output has been sent. */
+/* Resumes an event stream that was paused because its output buffer was full. Call it when that
+ * output has been sent. */
 void http_stream_drained(struct http_exchange *x);
 /* Frees the exchange's stream, if it has one. */
 void http_stream_free(struct http_exchange *x);
@@ -349,7 +359,8 @@ void http_batch_free(struct http_exchange *x);
 void shop_serve(struct http_exchange *x);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
-/* Sets a guest cookie on the shop page if the browser has none. */
+/* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has
+ * no guest cookie. */
 void shop_set_page_cookie(struct http_exchange *x);
 void shop_layouts_free(struct http *h);
 /* Responds with the QR code of the ticket for the order in `a`. */
@@ -357,7 +368,9 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
 /* http_plugin.c: the routes of plugins under /x/ */
 bool plugin_has_path(const struct http_exchange *x);
-/* Sets x->route and applies the route's rate and size limits. Returns NULL after responding. */
+/* Finds the plugin route for the request, stores it in x->route and applies its rate and size
+ * limits. Returns the route's settings, or NULL if the request has already received a response,
+ * such as 404 or 429. */
 const struct route_terms *plugin_find_route(struct http_exchange *x);
 /* Runs x->route for a request that has arrived completely. */
 void plugin_serve(struct http_exchange *x);

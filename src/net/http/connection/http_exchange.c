@@ -154,7 +154,8 @@ void exchanges_collect(struct http_conn *c)
     }
 }
 
-/* Passes the result of a command to the handler of the exchange that submitted it. */
+/* Passes the result of a command to the result callback of the HTTP request that submitted the
+ * command. */
 static void on_service_result(struct request *r, const struct answer *a)
 {
     struct http_exchange *x = r->arg;
@@ -200,8 +201,8 @@ static void run(struct env_job *job)
     w->run(w);
 }
 
-/* Calls the completion callback of a background job and frees the job. The exchange is NULL if it
- * was freed in the meantime. */
+/* Calls the completion callback of a background job and frees the job. The callback gets a NULL
+ * exchange if the exchange was freed while the job ran. */
 static void on_work_done(struct env_job *job)
 {
     struct http_work *w = job->arg;

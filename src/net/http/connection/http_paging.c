@@ -18,8 +18,8 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* The command whose results are paginated here. It returns the only list that has a URL and can be
- * long. That list is the same for every user who may read it. */
+/* The command whose results are paginated here. Of the lists that have a URL, only this one can be
+ * long. The list is the same for every user who may read it. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
@@ -174,8 +174,8 @@ static void on_page(struct request *r, const struct answer *a)
     }
 }
 
-/* Requests the page at cursor `c` for the cache, unless it is already there. `number` counts pages
- * from 1. */
+/* Prefetches the list page at cursor `c` into the cache, unless that page is already cached.
+ * `number` is the page number, starting at 1. */
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number)
 {
     struct cached_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
@@ -220,8 +220,8 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
-    /* NOTFOUND means that the event named in the cursor has been removed since. The cached page is
-     * still valid. */
+    /* NOTFOUND means that the event named in the cursor was removed after the page was cached. The
+     * cached page is still valid. */
     bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct cached_page *p =
         allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
@@ -267,8 +267,8 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
 
 /* ---- Results of reads ------------------------------------------------------------------------ */
 
-/* Returns a response's JSON without its final "index" member and closing brace, or all of it if it
- * has no such member. */
+/* Returns a response's JSON without its final "index" member and closing brace. If the response has
+ * no such member, returns the whole JSON. */
 struct span without_index(const struct answer *a)
 {
     uint64_t bytes = facts_read(a->facts).index_bytes;

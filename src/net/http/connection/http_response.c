@@ -105,8 +105,8 @@ void response_add_header(struct http_exchange *x, const char *name, const char *
     va_end(args);
 }
 
-/* Appends the exchange's extra headers. If one could not be stored, the connection fails instead of
- * sending an incomplete response. */
+/* Appends the exchange's extra headers. If a header could not be stored for lack of memory, the
+ * connection fails instead of sending an incomplete response. */
 static void put_headers(struct buf *b, struct http_exchange *x)
 {
     x->conn->out.failed = x->conn->out.failed || x->headers.failed;
@@ -186,7 +186,7 @@ void respond_stream(struct http_exchange *x, const char *type)
 void respond_chunked(struct http_exchange *x, int status, const char *type)
 {
     struct buf *b = exchange_out(x);
-    /* HTTP/1.0 has no chunks, so there the end of the connection ends the body. */
+    /* HTTP/1.0 has no chunked coding, so closing the connection marks the end of the body. */
     x->conn->ending = x->conn->ending || x->in.version_1_0;
     put_status(b, x, status, type);
     buf_put_str(b, x->in.version_1_0 ? "\r\n" : "\r\nTransfer-Encoding: chunked\r\n");
@@ -299,8 +299,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     buf_put_u8(b, '}');
 }
 
-/* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key,
- * whose reuse with other arguments gives 422. */
+/* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key.
+ * Reusing such a key with different arguments results in status 422. */
 int problem_status(const struct error *e, bool has_key)
 {
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);

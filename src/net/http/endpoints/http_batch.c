@@ -179,8 +179,9 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
                      "\"key\": string}");
 }
 
-/* Adds one request to the batch. If it has no idempotency key, one is derived from `batch_key`. An
- * error in its arguments becomes that request's own response and does not fail the batch. */
+/* Adds one request to the batch. If the request has no idempotency key, its key is derived from
+ * `batch_key`. An error in the request's arguments becomes its own response and does not fail the
+ * batch. */
 static void add_part(struct batch_job *j, struct part_text *t, struct span batch_key)
 {
     struct registry *registry = service_registry(j->exchange->conn->server->o.service);

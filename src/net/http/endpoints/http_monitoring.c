@@ -122,6 +122,7 @@ static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
     put_seats(b, s);
 }
 
+/* Returns this node's entry in the list of cluster members, or NULL if it has none. */
 static const struct cluster_member *own_member(const struct cluster_status *st)
 {
     for (size_t i = 0; i < st->members_count; i++) {

@@ -15,8 +15,8 @@ struct document_key {
     bool streams;
 };
 
-/* Builds the OpenAPI document on a background thread. The input follows a struct document_key in
- * w->in. */
+/* Builds the OpenAPI document on a background thread. w->in holds a struct document_key, followed
+ * by the input for command_openapi_build(). */
 static void build_document(struct http_work *w)
 {
     size_t skip = sizeof(struct document_key);

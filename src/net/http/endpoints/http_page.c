@@ -46,8 +46,8 @@ static bool is_html(struct span name)
     return name.len > 5 && memcmp(name.data + name.len - 5, ".html", 5) == 0;
 }
 
-/* Adds the security and caching headers. An order's URL serves as its ticket, so that page is never
- * cached and its URL is never sent as a referrer. */
+/* Adds the security and caching headers for the file `name`. An order's URL serves as its ticket,
+ * so an order page is never cached and its URL is never sent as a referrer. */
 static void put_headers(struct http_exchange *x, struct span name)
 {
     bool order = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
@@ -59,8 +59,9 @@ static void put_headers(struct http_exchange *x, struct span name)
     response_add_header(x, "Vary", "Accept-Encoding");
 }
 
-/* Appends the URL of the node's root, without the final slash. If the prefix is unknown, the URL is
- * relative to the request, so that it also works behind a proxy that removes a prefix silently. */
+/* Appends the URL of the node's root, without the final slash. If the public path prefix is
+ * unknown, the URL is relative to the request, such as "../..". A relative URL also works behind a
+ * proxy that strips a prefix without telling the node. */
 static void put_root(const struct http_exchange *x, struct buf *out)
 {
     struct span prefix = proxy_prefix(x);
@@ -229,7 +230,8 @@ void page_serve_login(struct http_exchange *x)
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
     /* The browser later replaces this page with the plugin's page but keeps this
-     * Content-Security-Policy, so it is the default one for plugin routes. */
+     * Content-Security-Policy. The policy must therefore equal the default policy of plugin
+     * routes. */
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "

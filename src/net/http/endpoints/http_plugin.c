@@ -35,9 +35,9 @@ struct route_rates {
     struct rate_counter slots[RATE_SLOTS];
 };
 
-/* Returns the rate counter for `key`, creating it if needed. If all its slots are in use, the
- * counter with the lowest count is replaced, so that requests from many other addresses cannot
- * reset the counter of a busy one. */
+/* Returns the rate counter for `key`, creating it if needed. If all RATE_WAYS slots for the key are
+ * in use, the counter with the lowest count is replaced. Requests from many other addresses
+ * therefore cannot reset the counter of a busy address. */
 static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key, uint64_t now_ms)
 {
     struct rate_counter *least = NULL;
@@ -53,8 +53,8 @@ static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key
     return least;
 }
 
-/* Counts the request toward the route's rate limit. Returns 0 if it is allowed, and otherwise the
- * seconds that its address must wait. */
+/* Counts the request toward the route's rate limit. Returns 0 if the request is allowed, and
+ * otherwise the number of seconds that the client must wait. */
 static unsigned count_request(struct http_exchange *x, const struct route_terms *terms)
 {
     struct http *h = x->conn->server;
@@ -84,7 +84,8 @@ bool plugin_has_path(const struct http_exchange *x)
            memcmp(x->in.path.data, PLUGIN_PATH, strlen(PLUGIN_PATH)) == 0;
 }
 
-/* Splits /x/NAME/REST, and returns the part that starts at the slash after NAME. */
+/* Splits the path /x/NAME/REST. Stores NAME in *name and returns /REST, which is empty if no slash
+ * follows NAME. */
 static struct span split_path(const struct http_exchange *x, struct span *name)
 {
     const char *start = x->in.path.data + strlen(PLUGIN_PATH);
@@ -95,7 +96,8 @@ static struct span split_path(const struct http_exchange *x, struct span *name)
     return span_make(slash, (size_t)(end - slash));
 }
 
-/* Responds to a request that has no route. `allow` lists the methods that its path has. */
+/* Responds to a request that matches no plugin route. `allow` lists the methods that the request's
+ * path supports, and is empty if the path is unknown. */
 static void respond_unrouted(struct http_exchange *x, const char *allow)
 {
     if (allow[0] == 0) {
@@ -113,7 +115,8 @@ static void respond_unrouted(struct http_exchange *x, const char *allow)
     }
 }
 
-/* Rejects a request whose route will not run, and counts it for the route's metrics. */
+/* Responds with an error instead of running the plugin's route, and counts the request in the
+ * route's metrics. */
 static void reject(struct http_exchange *x, int status, int code, const char *message)
 {
     route_call_count(x->route, status);
@@ -200,7 +203,8 @@ static void on_end(void *arg)
     respond_chunk(x, SPAN_EMPTY);
 }
 
-/* Responds with an error for a failed plugin route, or cuts off its stream if that has begun. */
+/* Responds with an error after a plugin route has failed. If the route has already begun to stream
+ * its response, closes the connection instead. */
 static void on_fail(void *arg, int status)
 {
     struct http_exchange *x = arg;
@@ -241,8 +245,8 @@ static bool is_guest_cookie(struct span cookie)
     return span_is(name, GUEST_COOKIE) || span_is(name, EARLIER_GUESTS_COOKIE);
 }
 
-/* Appends one line for each cookie except those of the shop, which would let a plugin act as the
- * guest. */
+/* Appends a "cookie:NAME=VALUE" line for each cookie in `list`. The shop's guest cookies are left
+ * out, because they would let a plugin act as the guest. */
 static void put_cookies(struct buf *out, struct span list)
 {
     const char *end = list.data + list.len;
@@ -259,7 +263,8 @@ static void put_cookies(struct buf *out, struct span list)
     }
 }
 
-/* Returns whether a browser may have added this Authorization value from a staff login. */
+/* Returns true if this Authorization value is a Basic login sent by a browser. A browser may add a
+ * staff user's credentials to any request automatically. */
 static bool is_basic_from_browser(const struct http_exchange *x, struct span value)
 {
     return http_request_field(&x->in, "sec-fetch-site", 0).data != NULL && value.len > 6 &&

@@ -29,8 +29,9 @@
 #include "net/http/connection/http_conn.h"
 #include "service/watching/event_reader.h"
 
-/* An event's state is normally available within milliseconds. If it is not available after this
- * time, the response headers are sent without it, so the client knows that the stream is open. */
+/* An event's state is normally available within milliseconds. If the state is still missing after
+ * this time, the response headers are sent anyway, so that the client knows that the stream is
+ * open. */
 #define BEGIN_MS     2000
 /* Interval between heartbeat events. A page can treat the stream as dead after it has missed a
  * few. */
@@ -50,7 +51,7 @@ struct http_streams {
     struct http *server;
     DEQUE(struct http_stream) ready; /* The streams that may have something to send. */
     struct env_timer *timer;
-    size_t round_bytes; /* Bytes written in the current round. */
+    size_t round_bytes; /* Bytes written in the current call of serve_ready_streams(). */
     bool scheduled;
 };
 
@@ -88,6 +89,7 @@ static void make_unready(struct http_stream *s)
     }
 }
 
+/* Queues the stream `arg` to be served, because its event has new changes. */
 static void on_news(void *arg) { make_ready(arg); }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
@@ -101,8 +103,8 @@ static void note_write(struct http_stream *s)
 
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
 
-/* Returns true if the client may be sent a 503. EventSource, which is recognized by its Accept
- * header, never reconnects after an error status. */
+/* Returns true if the client can be sent status 503. A browser's EventSource cannot, because it
+ * never reconnects after an error status. It is recognized by its Accept header. */
 static bool tolerates_503(const struct http_exchange *x)
 {
     static const char type[] = "text/event-stream";
@@ -111,8 +113,8 @@ static bool tolerates_503(const struct http_exchange *x)
            memmem(accept.data, accept.len, type, sizeof type - 1) == NULL;
 }
 
-/* Writes the response headers and the reconnection delay, unless already done. The delay differs
- * between clients, so that they do not all reconnect at once after a restart. */
+/* Writes the response headers and the reconnection delay, unless they were already written. The
+ * delay differs between clients, so that they do not all reconnect at once after a restart. */
 static void begin_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
@@ -199,7 +201,8 @@ static bool has_buffer_space(const struct http_exchange *x)
     return !c->closing && c->queued + c->out.len + x->response.len < HTTP_STREAM_BYTES;
 }
 
-/* Writes the available changes to one stream. Returns true if it did any work. May free `s`. */
+/* Writes the available changes to one stream. Returns false if the stream had nothing to send. May
+ * free `s`. */
 static bool serve_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
@@ -309,8 +312,9 @@ void http_streams_free(struct http *h)
     }
 }
 
-/* Parses the query parameters. Last-Event-ID is more recent than `after` and overrides it. Returns
- * false after responding with an error. */
+/* Parses the stream's query parameters into *after and *heartbeat. The Last-Event-ID header
+ * overrides the parameter `after`, because the header is more recent. Returns false after
+ * responding with an error. */
 static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
     struct span index_text = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;

@@ -46,8 +46,8 @@ struct metrics {
 struct metrics *metrics_new(void) { return mem_zalloc(sizeof(struct metrics)); }
 void metrics_free(struct metrics *m) { mem_free(m); }
 
-/* Returns the entry for a command, and adds it if needed. Unknown commands, and new ones when the
- * table is full, are counted as "other". */
+/* Returns the table entry for a command, and adds the entry if needed. An unknown command is
+ * counted as "other", and so is a new command when the table is full. */
 static struct command_metric *find(struct metrics *m, const char *name)
 {
     size_t mask = METRICS_COMMANDS_MAX * 2 - 1, len = strlen(name);
@@ -114,7 +114,7 @@ static const struct service_events events = { .role = on_role,
 
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }
 
-/* Writes the request counters of one command. Error codes that clients see under the same name
+/* Writes the request counters of one command. Internal error codes that have the same public name
  * share one counter. */
 static void write_outcomes(const struct command_metric *c, struct buf *out)
 {

@@ -7,12 +7,13 @@
 
 struct metrics;
 
-/* Returns NULL if there is no memory. */
+/* Creates empty metrics. Returns NULL if out of memory. */
 struct metrics *metrics_new(void);
-/* Call this after the service has closed. */
+/* Frees the metrics. Call it only after the service has closed. */
 void metrics_free(struct metrics *m);
 void metrics_listen(struct metrics *m, struct service *s);
-/* Registers the one callback that appends further metrics. Their names must be unique. */
+/* Registers a callback that appends further metrics, replacing any earlier callback. The names of
+ * those metrics must be unique. */
 void metrics_add(struct metrics *m, void (*write)(void *arg, struct buf *out), void *arg);
 /* Appends all metrics in the Prometheus text format. */
 void metrics_write(const struct metrics *m, struct buf *out);

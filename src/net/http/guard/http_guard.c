@@ -59,7 +59,7 @@ static bool is_known_host(const struct http_exchange *x)
         return true;
     }
     /* A proxy may send the name of its upstream group as the host. A name without a dot is safe,
-     * because public DNS has none. */
+     * because public DNS has no such names. */
     if (proxy_expected(x->conn->server) && memchr(host.data, '.', host.len) == NULL) {
         return true;
     }
@@ -165,8 +165,8 @@ static bool is_write_request(const struct http_exchange *x)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Returns true if local clients have admin access without logging in, because the profile has no
- * users and does not describe a public node. */
+/* Returns true if local clients have admin access without logging in. That is the case if the
+ * profile has no users and sets none of `web.names`, `web.proxies` and `web.url`. */
 bool guard_trusts_local(const struct http *h)
 {
     const struct config_web *web = h->o.web;
@@ -174,8 +174,9 @@ bool guard_trusts_local(const struct http *h)
     return access_count(h->o.access) == 0 && !named && !proxy_expected(h);
 }
 
-/* Returns true if the request comes directly from a trusted local client. If Origin differs from
- * Host on a same-origin request, a proxy has rewritten Host. */
+/* Returns true if the request comes directly from a trusted local client, and not through a proxy.
+ * An Origin header that differs from Host on a same-origin request shows that a proxy has rewritten
+ * Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
@@ -183,14 +184,15 @@ static bool is_local_admin(const struct http_exchange *x)
            (origin.data == NULL || origin_is_own(x, origin));
 }
 
-/* Returns true if the path uses authentication. All other paths are public and ignore
- * Authorization, which may be meant for a proxy. */
+/* Returns true if requests for this path are authenticated. All other paths are public and ignore
+ * the Authorization header, which may be meant for a proxy. */
 static bool needs_login(const struct http_exchange *x)
 {
     return has_path(x, "/v1/**") || has_path(x, "/metrics");
 }
 
-/* Returns true if a page of another site cannot have made this request, although it is not JSON. */
+/* Returns true if a plugin route may accept this write request although its body is not JSON. That
+ * is safe if a page of another site cannot have sent the request. */
 static bool is_safe_for_plugin(const struct http_exchange *x)
 {
     bool own_page = has_header(x, "sec-fetch-site") || has_header(x, "origin");
@@ -216,6 +218,8 @@ static bool check_write(struct http_exchange *x, bool foreign)
     return false;
 }
 
+/* Decides whether to accept a request before its body is read, and sets x->user. Returns false if
+ * the request has already received a response, or if its login is still being checked. */
 bool guard_accepts(struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");

@@ -34,7 +34,7 @@ struct login_job {
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
     bool ok;
-    /* For an API key, `name` is the store key under which its record is kept. */
+    /* For an API key, `name` holds the key of the API key's record in the store. */
     struct buf name, password;
 };
 
@@ -64,7 +64,8 @@ static void job_free(struct login_job *j)
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
 
-/* Returns how long the client must wait before this login attempt is allowed, or 0. */
+/* Returns the number of seconds that the client must wait before this login attempt is allowed, or
+ * 0 if it is allowed now. */
 static unsigned seconds_blocked(const struct http_conn *c)
 {
     return throttle_wait(c->server->throttle, &c->attempt, now_ms(c->server));
@@ -116,8 +117,8 @@ static void accept_login(struct http_exchange *x, const struct policy_user *user
     }
 }
 
-/* Resumes a request after its deferred login check. If `e` is given, the request fails with that
- * error. Otherwise a NULL `user` means that the credentials were wrong. */
+/* Resumes a request after its asynchronous login check. If `e` is not NULL, the request fails with
+ * that error. Otherwise `user` is the authenticated user, or NULL if the credentials were wrong. */
 static void resume_request(struct http_conn *c, const struct policy_user *user,
                            const struct error *e)
 {
@@ -351,7 +352,7 @@ static void on_caught_up(void *arg, int status, uint64_t index)
                                             .message = "this node cannot check the key now",
                                             .hint = "try again, or use another node" };
     struct login_job *j = arg;
-    struct http_conn *c = j->conn; /* If this is NULL, the server may have been freed too. */
+    struct http_conn *c = j->conn; /* If `c` is NULL, the server may have been freed too. */
     (void)index;
     if (c != NULL && status != 0) {
         resume_request(c, NULL, &no_leader);
@@ -361,8 +362,9 @@ static void on_caught_up(void *arg, int status, uint64_t index)
     job_free(j);
 }
 
-/* Checks an API key, and returns true if it is accepted immediately. Otherwise, an error has been
- * sent or the lookup is repeated after catching up with the leader. */
+/* Checks an API key, and returns true if the key is accepted immediately. Otherwise, either an
+ * error has been sent, or this node first catches up with the leader and then looks the key up
+ * again. */
 static bool check_bearer(struct http_exchange *x, struct span key)
 {
     struct service *s = x->conn->server->o.service;

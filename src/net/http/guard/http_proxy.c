@@ -188,13 +188,14 @@ static struct span parameter(struct span element, const char *name)
 struct proxy_chain {
     uint8_t address[16];
     size_t proxies; /* Number of trusted proxies that the request has passed. */
-    /* The outermost trusted proxy's element of Forwarded, if that header is used. */
+    /* The element that the outermost trusted proxy added to the Forwarded header. Empty if that
+     * header is not used. */
     struct span element;
 };
 
-/* Follows the chain of trusted proxies back to the client. Only one header is used. A proxy that
- * sets X-Forwarded-For usually passes on the client's own Forwarded and X-Real-IP unchanged, so
- * those count only if X-Forwarded-For is absent. */
+/* Follows the chain of trusted proxies back to the client, using only one forwarding header.
+ * X-Forwarded-For takes precedence over Forwarded and X-Real-IP, because a proxy that sets it
+ * usually passes on the client's own values of the other two unchanged. */
 static struct proxy_chain follow_hops(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -211,16 +212,16 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
         f.proxies++;
         f.element = standard ? item : SPAN_EMPTY;
         if (!ip_parse(standard ? parameter(item, "for=") : item, hop)) {
-            break; /* The hop is "unknown", so use the address of the proxy that reported it. */
+            break; /* The hop has no address, so keep that of the proxy that reported it. */
         }
         memcpy(f.address, hop, 16);
     }
     return f;
 }
 
-/* Returns the value that the outermost trusted proxy put into `header`. Without that header,
- * returns the parameter `name` of the Forwarded header, unless `name` is NULL. The result is empty
- * if the peer is not trusted. */
+/* Returns the value that the outermost trusted proxy put into `header`. If the request lacks that
+ * header and `name` is not NULL, returns the parameter `name` of the Forwarded header instead. The
+ * result is empty if the peer is not a trusted proxy. */
 static struct span forwarded_value(const struct http_exchange *x, const char *header,
                                    const char *name)
 {
@@ -290,9 +291,9 @@ static bool is_below(struct span path, struct span prefix)
            (path.len == prefix.len || path.data[prefix.len] == '/');
 }
 
-/* Returns true if the prefix collides with one of the node's own paths. Under the prefix /shop, for
- * example, /shop/events/1 could be the page or the API. The node does not strip such a prefix, so
- * the proxy has to. */
+/* Returns true if the public path prefix collides with one of the node's own paths. Under the
+ * prefix /shop, for example, /shop/events/1 could be the page or the API. The node does not strip
+ * such a prefix from request paths, so the proxy must strip it. */
 static bool is_ambiguous(struct span prefix)
 {
     static const char *const own[] = { "/v1", "/shop", "/events", "/orders", "/staff", "/page" };

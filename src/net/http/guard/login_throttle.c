@@ -9,7 +9,7 @@
 #define WAYS 4
 
 struct counter {
-    uint64_t id;         /* Hash of the network and, for a known user, of the user name. */
+    uint64_t id;         /* Hash of the network, and of the user name for a per-user counter. */
     uint64_t expires_ms; /* Time at which this entry expires. */
     uint64_t resets_ms;  /* Time at which `failures` resets to 0. */
     uint64_t last_key;
@@ -30,8 +30,8 @@ struct login_throttle *throttle_new(uint64_t seed)
     return t;
 }
 
-/* Returns the cache key for a user at an IPv4 address or in an IPv6 /64 network. User 0 means the
- * network's shared counter. */
+/* Returns the ID of the failure counter for a user at an IPv4 address or in an IPv6 /64 network. If
+ * `user` is 0, returns the ID of the network's shared counter. */
 static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16], uint64_t user)
 {
     return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
@@ -55,8 +55,9 @@ static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uin
     return victim;
 }
 
-/* Returns the counter for this user and network if there is one, and otherwise the network's shared
- * counter, which `add` creates if needed. */
+/* Returns the failure counter for a login attempt. That is the user's own counter for this network
+ * if it exists, and otherwise the network's shared counter. A missing shared counter is created if
+ * `add` is true; otherwise the result is NULL. */
 static struct counter *counter_of(struct login_throttle *t, const struct login_attempt *a, bool add,
                                   uint64_t now_ms)
 {

@@ -221,8 +221,8 @@ static bool check_version(struct http_reader *r, struct span version)
     return false;
 }
 
-/* Returns true if `host` is not empty and contains only characters that are valid in a host name or
- * IP address with an optional port. */
+/* Returns true if `host` is not empty and contains only characters that may appear in a host name,
+ * an IP address or a port. */
 static bool is_valid_host(struct span host)
 {
     for (size_t i = 0; i < host.len; i++) {
@@ -235,7 +235,8 @@ static bool is_valid_host(struct span host)
     return host.len > 0;
 }
 
-/* Removes `prefix`, in any case, from the start of *text. Returns false if it is not there. */
+/* Removes `prefix` from the start of *text, ignoring case. Returns false if *text does not start
+ * with it. */
 static bool skip_prefix(struct span *text, const char *prefix)
 {
     size_t n = strlen(prefix);
@@ -420,8 +421,8 @@ static enum http_step head_complete(struct http_reader *r)
 
 /* ---- State transitions ----------------------------------------------------------------------- */
 
-/* Starts a header whose name is at offset `at` of the head. Trailers are not stored. Returns false
- * if there are too many headers. */
+/* Starts a new header, whose name begins at offset `at` of the request head. Trailers are not
+ * stored. Returns false if there are too many headers. */
 static bool field_begin(struct http_reader *r, uint16_t at)
 {
     struct http_request *q = r->request;

@@ -104,7 +104,8 @@ static int collect(struct collector *g, const struct arg_def *def, struct span t
     return g->text.failed || g->given.failed ? error_set(g->e, ERR_NOMEM, "out of memory") : 0;
 }
 
-/* Stores a flag that is on. A flag that is off is omitted. */
+/* Stores a value for the boolean option `def` if `on` is true. An option that is false is left out
+ * of the argument list. */
 static int collect_flag(struct collector *g, const struct arg_def *def, bool on)
 {
     return on ? collect(g, def, span_of("true")) : 0;

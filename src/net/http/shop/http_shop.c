@@ -19,7 +19,7 @@ typedef void (*shop_handler)(struct http_exchange *x);
 static const struct shop_route {
     const char *method, *path;
     shop_handler run;
-    const char *command; /* The command that the route reads from, or NULL. */
+    const char *command; /* The read command that the route runs, or NULL. */
 } routes[] = {
     { "GET", "/shop/settings", shop_settings, NULL },
     { "GET", "/shop/events", shop_events, "events" },
@@ -36,8 +36,8 @@ static const struct shop_route {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-/* Returns the command that declares this route, or NULL. A plugin cannot take over the route of a
- * built-in command or of the policy. */
+/* Returns the command whose `guest` declaration names this route, or NULL. If several commands do,
+ * a built-in or policy command takes precedence over a plugin's command. */
 static const struct command_def *find_declared(const struct registry *registry, struct span route)
 {
     const struct command_def *found = NULL;
@@ -51,10 +51,12 @@ static const struct command_def *find_declared(const struct registry *registry, 
     return found;
 }
 
-/* Returns the guest command at this path, or NULL. If a user's command has the name of a newer
- * built-in command, the built-in one is still served at /shop/usher:NAME, and at /shop/NAME unless
- * another command declares that route. The shop's original commands have no such fallback, so that
- * guests cannot bypass a policy that overrides them. */
+/* Returns the command that guests reach at this path, or NULL.
+ *
+ * A user-defined command may have the same name as a built-in command that was added later. The
+ * built-in command is then still served at /shop/usher:NAME, and also at /shop/NAME unless another
+ * command declares that route. The shop's original commands have no such fallback, so that guests
+ * cannot bypass a policy that overrides them. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
@@ -73,8 +75,8 @@ static const struct command_def *find_command(const struct registry *registry, s
     return reachable ? def : NULL;
 }
 
-/* Sets x->shop->command, and keeps the definition alive even if a new policy replaces it. Returns
- * false after responding with an error if guests may not call the command. */
+/* Sets x->shop->command to `def`, and takes a reference so that the definition outlives a policy
+ * change. If guests may not call the command, responds with an error and returns false. */
 static bool use_command(struct http_exchange *x, const struct command_def *def)
 {
     if (def == NULL || def->guest == NULL) {
@@ -131,8 +133,8 @@ void shop_serve(struct http_exchange *x)
     }
     shop_handler run = shop_begin(x) ? find_handler(x) : NULL;
     struct error e;
-    /* The settings stay available on a node that is not current, because they list the other nodes
-     * and do not depend on the state. */
+    /* The shop's settings are served even if this node is not up to date, because they list the
+     * other nodes and do not depend on the replicated state. */
     if (run != NULL && run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);

@@ -25,7 +25,8 @@ static uint64_t now_ms(const struct http_exchange *x)
 
 /* ---- The body ------------------------------------------------------------------------------- */
 
-/* Reports that guests may not pass the argument `name`, and lists those that they may. */
+/* Reports that guests may not pass the argument `name`. The error's hint lists the arguments that
+ * guests may pass. */
 static int reject_argument(const struct guest_def *guest, struct span name, struct error *e)
 {
     struct buf names = BUF_INIT;
@@ -40,8 +41,8 @@ static int reject_argument(const struct guest_def *guest, struct span name, stru
     return e->code;
 }
 
-/* Copies one member of the request body to the command's arguments in visit->body, if guests may
- * pass it. The member `contact` is returned in *contact instead. */
+/* Copies one member of the request body to the command's arguments in visit->body. Fails if guests
+ * may not pass that member. The member `contact` is not copied, but returned in *contact. */
 static int copy_member(struct shop_request *visit, struct json_scan *s, struct span *contact,
                        struct error *e)
 {
@@ -150,8 +151,8 @@ static bool args_from_body(struct http_exchange *x)
                           span_make(visit->key, visit->key_len));
 }
 
-/* Builds x->args and visit->call from the request, and checks them against the declaration. Returns
- * false after responding with an error. */
+/* Builds x->args and visit->call from the request, and checks them against the command's `guest`
+ * declaration. Returns false after responding with an error. */
 static bool parse_request(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -180,7 +181,8 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
     shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
-    if (!visit->had_cookie || is_order) { /* The cookie must last as long as the newest ticket. */
+    /* Renew the cookie, so that it lasts as long as the newest ticket. */
+    if (!visit->had_cookie || is_order) {
         shop_put_cookies(x);
     }
     if (a->code != 0) {
@@ -195,7 +197,8 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Submits x->args if the quotas allow it. */
+/* Submits the guest's command in x->args if the quotas of the guest's address allow it. Otherwise
+ * responds with an error. */
 static void submit_command(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -208,8 +211,9 @@ static void submit_command(struct http_exchange *x)
     }
 }
 
-/* Runs the command as the owner of the order in `a`, if that is one of this browser's guests.
- * Anyone who has an order's URL can view it, but only its owner can change it. */
+/* Receives the order that a guest's command refers to. If the order belongs to one of this
+ * browser's guest identities, runs the command as that guest. Anyone who has an order's URL can
+ * view the order, but only its owner can change it. */
 static void on_order_read(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -233,6 +237,8 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
     }
 }
 
+/* Handles a guest's request for a command. Checks the quotas, the arguments and the owner of any
+ * order that the request names, and then submits the command. */
 void shop_run_command(struct http_exchange *x)
 {
     struct http *h = x->conn->server;

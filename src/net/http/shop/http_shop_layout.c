@@ -30,7 +30,8 @@ struct layout_source {
     struct span chart;  /* The encoded chart. */
 };
 
-/* Returns the source of an event's layout. It points into the store. */
+/* Returns the chart and the levels from which an event's layout is built. The spans point into the
+ * store. */
 static struct layout_source source_of_event(const struct store *s, const struct event *event)
 {
     struct layout_source source = { SPAN_EMPTY, chart_encoded(event->chart) };
@@ -43,7 +44,8 @@ static struct layout_source source_of_event(const struct store *s, const struct 
     return source;
 }
 
-/* Returns the source that was copied to w->in: the levels, a zero byte, and then the chart. */
+/* Returns the levels and the chart that were copied to w->in for a background job. The buffer holds
+ * the levels, a zero byte, and then the chart. */
 static struct layout_source source_of_work(const struct http_work *w)
 {
     struct span in = buf_span(&w->in);
@@ -151,7 +153,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     if (c == NULL || store_index(cluster_store(c)) < a->index) {
-        /* The leader responded and this node is behind. Reading again waits for that log index. */
+        /* The response came from the leader, and this node's store is behind it. A second read
+         * waits until this node has reached that log index. */
         exchange_submit(x, on_event_result);
         return;
     }

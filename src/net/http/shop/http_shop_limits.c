@@ -31,8 +31,8 @@ void shop_add_limit_headers(struct http_exchange *x, int from, int to)
     buf_free(&left);
 }
 
-/* Returns true if `wait` is 0. Otherwise responds that the quota is exceeded for `wait` seconds and
- * returns false. */
+/* Returns true if `wait` is 0. Otherwise responds that the quota is exceeded and that the client
+ * must wait `wait` seconds, and returns false. `what` starts the error message. */
 static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, const char *what)
 {
     if (wait == 0) {
@@ -65,8 +65,8 @@ bool shop_count_codes(struct http_exchange *x, const struct call *call)
     return allow_or_reject(x, QUOTA_CODES, wait, "too many codes were tried");
 }
 
-/* Clamps an untrusted count, so that sums cannot overflow and a negative count cannot offset
- * another one. */
+/* Clamps an untrusted count to the range 0 to COUNT_MAX, so that sums cannot overflow and a
+ * negative count cannot cancel out a positive one. */
 static int64_t clamp_count(int64_t n)
 {
     if (n < 0) {
@@ -146,8 +146,8 @@ bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
            shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
-/* Counts the seats that a call requests toward the quotas of the guest's address until its result
- * is known. Returns false after responding with an error. */
+/* Counts the seats that a call requests toward the quotas of the guest's address, until the call's
+ * result is known. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 {
     struct http *h = x->conn->server;

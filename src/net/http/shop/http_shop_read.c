@@ -13,7 +13,8 @@
 
 /* ---- Settings ------------------------------------------------------------------------------- */
 
-/* Appends a JSON member whose value is `text`, or else `fallback`, or else null. */
+/* Appends a JSON member with the value `text`. If `text` is NULL, the value is `fallback`, or null
+ * if both are NULL. */
 static void put_text(struct buf *b, const char *name, const char *text, const char *fallback)
 {
     text = text != NULL ? text : fallback;
@@ -107,9 +108,9 @@ void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if the `status` of the JSON object `element` is one of `states`. `states` may be
- * NULL, which matches nothing. If `paged` is true, it also accepts the {"more": ...} element that
- * ends a truncated list. */
+/* Returns true if guests may see a list element, which is the case if the `status` of the JSON
+ * object `element` is one of `states`. A NULL `states` matches nothing. If `paged` is true, the
+ * {"more": ...} element that ends a truncated list is visible too. */
 static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -157,7 +158,8 @@ static void put_visible(struct buf *out, struct span list, char *const *states, 
     json_scan_free(&s);
 }
 
-/* Completes the array that is open in x->shop->body and sends it. */
+/* Appends the visible elements of the list in `a` to the unfinished JSON array in x->shop->body,
+ * closes the array and sends it. */
 static void on_list_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *list = &x->shop->body;
@@ -180,8 +182,8 @@ void shop_events(struct http_exchange *x)
     submit_route_command(x, on_list_result);
 }
 
-/* Writes the `prices` member: the response of the `prices` command without its index, or null if
- * that failed. */
+/* Appends the JSON member `prices`. Its value is the response of the `prices` command without the
+ * `index` member, or null if the command failed. */
 static void put_prices(struct buf *b, const struct answer *a)
 {
     struct span text = a->code == 0 ? without_index(a) : span_of("null");
@@ -245,8 +247,8 @@ static void add_no_referrer(struct http_exchange *x)
     response_add_header(x, "Referrer-Policy", "no-referrer");
 }
 
-/* Sends an order: the owner's view if it belongs to one of this browser's guests, and otherwise
- * only its public fields. */
+/* Sends an order to a guest. If the order belongs to one of this browser's guest identities, all
+ * fields are sent. Otherwise only the public fields are sent. */
 static void on_order_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
@@ -259,7 +261,7 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
     const struct guest *owner =
         shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
     if (owner != NULL && owner != &x->shop->guest) {
-        shop_switch_guest(x, *owner); /* /shop/key has to return the key of the order on display. */
+        shop_switch_guest(x, *owner); /* /shop/key must return the key of this order's owner. */
     }
     if (owner != NULL) {
         shown_order_put_own(&json, a->json);
@@ -272,8 +274,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Adds the orders of one guest identity that this browser used earlier to the response, and
- * continues with the next identity. */
+/* Adds the orders of one of this browser's earlier guest identities to the response, and continues
+ * with the next identity. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -284,8 +286,8 @@ static void on_earlier_orders_result(struct http_exchange *x, const struct answe
     list_next_guest(x);
 }
 
-/* Requests the orders of this browser's next earlier guest identity, or finally those of the
- * current guest. */
+/* Requests the orders of the next guest identity that this browser used earlier. When no earlier
+ * identity is left, requests the orders of the current guest. */
 static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -300,8 +302,8 @@ static void list_next_guest(struct http_exchange *x)
     shop_submit(x, on_earlier_orders_result);
 }
 
-/* Lists the guest's orders. A request without a query is for the first page, which starts with the
- * orders of the browser's earlier guests. */
+/* Lists the guest's orders. A request without a query gets the first page, which starts with the
+ * orders of the browser's earlier guest identities. */
 void shop_orders(struct http_exchange *x)
 {
     x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
@@ -356,8 +358,8 @@ static bool next_token_is(struct json_scan *s, enum json_token token)
     return json_next(s) == token;
 }
 
-/* Makes this browser the guest whose key is in the request body. This lets a buyer use a second
- * device. */
+/* Switches this browser to the guest identity whose key is in the request body, so that a buyer can
+ * use a second device. */
 void shop_set_key(struct http_exchange *x)
 {
     struct span body;

@@ -15,6 +15,8 @@
 
 /* ---- The guest ------------------------------------------------------------------------------ */
 
+/* Returns true if the shop is enabled. If the profile does not set `web.shop` (SHOP_UNSAID), the
+ * shop is enabled only if the profile has no users. */
 bool shop_is_open(const struct http *h)
 {
     int state = h->o.web != NULL ? (int)h->o.web->shop.state : SHOP_UNSAID;
@@ -27,8 +29,8 @@ struct span shop_key_secret(const struct http_exchange *x)
     return c != NULL ? store_record(cluster_store(c), span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
 }
 
-/* Adds a Set-Cookie header. `framed` is true if the page is in another site's frame, where browsers
- * keep only a partitioned cookie, which must be Secure. */
+/* Adds a Set-Cookie header. `framed` is true if the page is in another site's frame. Browsers keep
+ * a cookie there only if it is marked Partitioned and Secure. */
 static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
@@ -68,6 +70,8 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
     return g;
 }
 
+/* Makes `g` the browser's current guest identity, moves the previous identity to the front of the
+ * list of earlier ones, and sets the cookies. */
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
     struct shop_request *visit = x->shop;
@@ -97,8 +101,8 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
 }
 
 /* Sets the guest cookie when the shop page is served, so that two concurrent API requests do not
- * create two guests. Only the request for the page shows whether it is in another site's frame, so
- * the partitioned cookie for that case is renewed here. */
+ * create two guests. Only the request for the page itself reveals whether the page is in another
+ * site's frame. The partitioned cookie for a framed page is therefore renewed here. */
 void shop_set_page_cookie(struct http_exchange *x)
 {
     struct guest g;
@@ -135,6 +139,8 @@ static struct visitors *new_visitors(const struct config_web *web)
     });
 }
 
+/* Creates the shop's state for a request (x->shop), and identifies the guest from the cookies or
+ * creates a new guest. Returns false after responding with an error. */
 bool shop_begin(struct http_exchange *x)
 {
     struct http *h = x->conn->server;

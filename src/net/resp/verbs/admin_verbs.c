@@ -68,7 +68,8 @@ static int64_t arity(const struct command_def *def)
     return variadic ? -required : required;
 }
 
-/* Writes one COMMAND entry with the ten fields of Redis 7. */
+/* Writes one COMMAND entry with the ten fields of Redis 7. `n` is the command's arity, and `reads`
+ * is true for a read-only command. */
 static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t n, bool reads)
 {
     char lower[ID_BYTES_MAX + 1];

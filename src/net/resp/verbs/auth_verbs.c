@@ -231,7 +231,7 @@ void auth_verb(struct resp_conn *c, struct resp_request *req)
         check_password(c, &l);
     } else if (req->argc == 3 && span_is(l.name, "default")) {
         verb_ok(req); /* Redis also accepts any password for `default` when none is configured. */
-    } else {          /* Client libraries match Redis's text and continue without authentication. */
+    } else { /* Client libraries recognize Redis's message and continue without logging in. */
         verb_fail(req, ERR_BADARG, "this node has no users, so every local client is admin",
                   "AUTH <password> called without any password configured for the default user");
     }

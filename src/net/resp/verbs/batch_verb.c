@@ -39,9 +39,9 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
     resp_conn_schedule_flush(c);
 }
 
-/* Returns true if the request may be part of an EXEC or BATCH, and otherwise responds with an
- * error. `v` is its protocol command, or NULL. A protocol command qualifies only if it returns one
- * immediate response. */
+/* Returns true if the request is allowed inside an EXEC or BATCH. Otherwise responds with an error
+ * and returns false. `v` is the request's protocol-level command, or NULL for a registered command.
+ * A protocol-level command is allowed only if it returns one immediate response. */
 static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
 {
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
@@ -152,7 +152,8 @@ void batch_verb(struct resp_conn *c, struct resp_request *req)
             return;
         }
     }
-    /* Parse all parts now. Their text belongs to req, which parts_begin() may free. */
+    /* Parse all requests of the batch now, because their text belongs to `req`, which parts_begin()
+     * may free. */
     struct error e;
     const struct span *text = req->argv + 1;
     for (struct resp_request *part = list; part != NULL; part = part->next, text++) {

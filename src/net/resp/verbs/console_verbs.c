@@ -53,8 +53,8 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     resp_conn_schedule_flush(c);
 }
 
-/* Sets the last seen log index of the connection and of its session to the newer of the two, so
- * that each reads the other's writes. */
+/* Sets the last seen log index of both the connection and its console session to the higher of the
+ * two values. The connection and the session then see each other's writes. */
 static void sync_seen_index(struct resp_conn *c)
 {
     uint64_t *seen = scripts_session_seen(c->session);
@@ -90,7 +90,6 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { .output = on_output, .done = on_done };
 
-/* Starts the task for a USHER.LINE, USHER.COMPLETE or USHER.RUN request. */
 /* Starts the script of USHER.RUN or USHER.SCRIPT. Any mode but "live" is a dry run. */
 static struct task *start_script(struct resp_conn *c, const struct resp_request *req)
 {
@@ -105,6 +104,8 @@ static struct task *start_script(struct resp_conn *c, const struct resp_request 
     return scripts_run_client(c->session, &script, &events, c);
 }
 
+/* Starts the task for a USHER.LINE, USHER.COMPLETE, USHER.RUN or USHER.SCRIPT request. If too many
+ * scripts are running, the statement ends with ERR_BUSY. */
 static void start_statement(struct resp_conn *c, struct resp_request *req)
 {
     struct task *t;
@@ -196,7 +197,8 @@ void console_kill(struct resp_conn *c, struct resp_request *req)
     if (c->task != NULL) {
         scripts_kill(c->task, "interrupted");
     }
-    /* KILL sends no response, because it could only arrive after the statement's own. */
+    /* USHER.KILL has no response, because responses are sent in order and it could only arrive
+     * after the statement has ended. */
     resp_complete(req);
 }
 
@@ -232,8 +234,9 @@ static bool can_write_output(struct request *r)
     return stream_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
 }
 
-/* Runs a command. A node command streams its output as arrays before its response, except inside
- * EXEC or BATCH, where each part must have exactly one response. */
+/* Implements USHER.CALL and USHER.AGAIN, which run a command. A node command streams its output as
+ * arrays before its response. Inside EXEC or BATCH that output is not sent, because each command
+ * there must have exactly one response. */
 void console_call(struct resp_conn *c, struct resp_request *req)
 {
     const struct command_def *def =
@@ -246,7 +249,8 @@ void console_call(struct resp_conn *c, struct resp_request *req)
     }
     verb_prepare(c, req, 1);
     if (node && !req->part) {
-        /* This frame tells the client that it is a node command, whose response is final. */
+        /* This frame tells the client that the command is a node command, which the client must not
+         * retry after an error response. */
         on_frame(&req->request, "node", span_of(""));
         req->request.output = on_frame;
         req->request.room = can_write_output;

@@ -68,7 +68,8 @@ static void put_memory(struct resp_conn *c, struct buf *b)
     put_field(b, "used_memory_rss", bytes);
 }
 
-/* Writes the `loading` field. Client libraries wait while it is 1. */
+/* Writes INFO's `loading` field, which is 1 while this node is starting. Client libraries wait
+ * until it is 0. */
 static void put_persistence(struct resp_conn *c, struct buf *b)
 {
     struct error e;
@@ -172,7 +173,7 @@ static void put_stages(struct resp_conn *c, struct buf *b)
     }
 }
 
-/* Appends the role that Redis clients expect of a node that accepts writes. */
+/* Appends `role:master`, which Redis clients expect from a node that accepts writes. */
 static void put_role(struct resp_conn *c, struct buf *b)
 {
     (void)c;

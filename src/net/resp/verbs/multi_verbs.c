@@ -121,6 +121,9 @@ static int check_queueable(struct resp_conn *c, const struct resp_request *req,
     return verb_check(c, v, req, e);
 }
 
+/* Adds a request to the open MULTI block and responds with QUEUED. If the request is invalid,
+ * responds with an error and makes the later EXEC fail. `v` is the request's protocol-level
+ * command, or NULL. */
 void multi_queue(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct multi *m = &c->multi;
@@ -177,8 +180,8 @@ static void submit(struct resp_conn *c, struct resp_request *req, struct buf *en
 }
 
 /* Handles the leader's response to WATCH by recording the current state of each newly watched
- * event. Those events are first in the list. After an error they count as changed, so EXEC fails
- * even if the client ignores the error. */
+ * event. The newly watched events are first in c->multi.guards. If the response is an error, these
+ * events count as changed, so that EXEC fails even if the client ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -271,8 +274,8 @@ static bool guards_hold_locally(const struct resp_conn *c)
     return g == NULL;
 }
 
-/* Copies the results of a transaction into the responses of the queued commands that the leader
- * ran. */
+/* Copies the results of the leader's transaction into the responses of the commands that it ran.
+ * These commands are queued after the EXEC request `req`. */
 static void copy_results(struct resp_request *req, struct span results)
 {
     struct reader r;
@@ -293,8 +296,8 @@ static void copy_results(struct resp_request *req, struct span results)
     }
 }
 
-/* Handles the leader's response to a watched EXEC. All parts queued after the EXEC belong to it,
- * because parsing was paused while it waited. */
+/* Handles the leader's response to an EXEC that follows WATCH. All commands ("parts") that are
+ * queued after the EXEC request belong to this EXEC, because parsing was paused while it waited. */
 static void on_executed(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -325,7 +328,8 @@ static void on_executed(struct request *r, const struct answer *a)
     resp_complete(req);
 }
 
-/* Adds a part to the transaction if it is a command that the leader can run. */
+/* Appends one queued command of an EXEC to the encoded transaction, if the leader can run that
+ * command, and records the decision in part->at_leader. */
 static void encode_part(struct resp_conn *c, struct resp_request *part, struct buf *encoded)
 {
     const struct resp_verb *v = verb_find(c, part);

@@ -23,10 +23,12 @@
 
 #define PREFIX "event:"
 
-/* Returns true if a push message can be written directly instead of being queued. That is always
- * possible if no response is pending. With RESP3, the message may also overtake pending responses,
- * provided that the SUBSCRIBE has been confirmed (`collected` has reached `after`), no EXEC or
- * BATCH array is partly written (`part`), and no earlier push message is still queued. */
+/* Returns true if a push message can be written directly instead of being queued behind pending
+ * responses. That is always possible if no response is pending. With RESP3, the message may also
+ * overtake pending responses if all of these conditions hold:
+ * - The SUBSCRIBE has been confirmed (`collected` has reached `after`).
+ * - No array of an EXEC or BATCH is partly written (`part`).
+ * - No earlier push message is still queued. */
 static bool can_bypass_queue(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
@@ -65,7 +67,8 @@ static void push(struct subscription *s, struct span json)
     request_append(c, req);
 }
 
-/* Pushes a committed change to a subscriber, and disconnects it if it has fallen too far behind. */
+/* Pushes a committed change to a subscriber, and disconnects a subscriber that has fallen too far
+ * behind. */
 static void on_change(void *arg, struct span event, uint64_t index, struct span json)
 {
     struct subscription *s = arg;
@@ -116,7 +119,7 @@ static void on_reader_update(void *arg)
     c->pushes_blocked = true;
 }
 
-/* Sends the updates that subscribers of event:ID:INDEX could not be sent earlier. */
+/* Sends the delayed updates for the connection's subscriptions of the form event:ID:INDEX. */
 void push_resume(struct resp_conn *c)
 {
     c->pushes_blocked = false;
@@ -140,8 +143,8 @@ bool push_follows_event(const struct resp_conn *c)
     return s != NULL;
 }
 
-/* Returns the list link that points to the subscription for `channel`. The link is NULL if there is
- * none. */
+/* Returns the address of the list link that points to the subscription for `channel`. If there is
+ * no such subscription, the link itself is NULL. */
 static struct subscription **find_subscription(struct resp_conn *c, struct span channel)
 {
     struct subscription **at = &c->subs;
@@ -234,7 +237,8 @@ static void put_confirmation(struct resp_conn *c, struct resp_request *req, cons
     put_int(b, (int64_t)c->subs_count);
 }
 
-/* Subscribes the connection to a channel, unless it already is. Returns false on failure. */
+/* Subscribes the connection to a channel, unless it is already subscribed. Returns false on
+ * failure. */
 static bool subscribe_one(struct resp_conn *c, struct span channel)
 {
     struct span event;

@@ -153,16 +153,17 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master_address(cluster, &st);
-        /* Record the count now, because a node may fail before the first sweep. */
+        /* Record the number of reachable nodes now, because a node may fail before the first
+         * sentinel_sweep(). */
         size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
     run_subcommand(c, req, &st, address);
 }
 
-/* Publishes +switch-master when a node becomes unreachable. Jedis looks up the master once and
- * keeps it until it receives that message. It is unknown which clients used the failed node, so
- * every remaining node announces itself as the new master. */
+/* Publishes +switch-master when a node becomes unreachable. The Java client Jedis looks up the
+ * master once, and keeps using it until this message arrives. The nodes do not know which clients
+ * used the failed node, so every remaining node announces itself as the new master. */
 void sentinel_sweep(struct resp *r)
 {
     struct cluster *cluster = service_cluster(r->o.service);
@@ -176,7 +177,8 @@ void sentinel_sweep(struct resp *r)
     if (up < r->others_up && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
-    /* This default is used if the missing node was removed from the cluster. */
+    /* If the missing node was removed from the cluster, this node's own address is reported as the
+     * old master. */
     const char *gone = st.address;
     for (size_t i = 0; i < st.members_count; i++) {
         gone = is_other(&st.members[i], "") ? gone : st.members[i].address;
