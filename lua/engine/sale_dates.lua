@@ -32,11 +32,11 @@ M.periods = setmetatable({}, { __mode = "k" })
 function M.is_box_office(user) return not user.guest and (user.access == "operator" or user.access == "admin") end
 
 --- Formats a time for a message, in the event's time zone.
----@param event Event
+---@param event? Event Without an event or a zone, the time is in UTC.
 ---@param ms integer
 ---@return string
 function M.local_time(event, ms)
-    local zone = event.time_zone or "UTC"
+    local zone = event and event.time_zone or "UTC"
     return ("%s (%s)"):format(time_zone.format(zone, ms):sub(1, 16):gsub("T", " "), zone)
 end
 

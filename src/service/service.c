@@ -336,7 +336,7 @@ void service_free(struct service *s)
 /* Returns a number that grows with each request and each applied log entry. */
 static uint64_t count_activity(struct service *s)
 {
-    return s->counters.requests + store_index(cluster_store(s->cluster));
+    return s->counters.requests + (s->cluster != NULL ? store_index(cluster_store(s->cluster)) : 0);
 }
 
 /* Fills in the callbacks through which scripts submit requests to the service. */

@@ -720,7 +720,7 @@ static void test_definition_as_json(void **state)
         "\"type\":\"event\",\"option\":false,\"required\":true,\"many\":false,\"value\":\"EVENT\","
         "\"help\":\"the event's ID\"},"
         "{\"name\":\"full\",\"type\":\"bool\",\"option\":true,\"required\":false,\"many\":false,"
-        "\"value\":\"FULL\"}],\"errors\":{}}");
+        "\"value\":\"FULL\"}],\"staff_role\":\"cashier\",\"errors\":{}}");
     buf_free(&b);
     assert_int_equal(arg_type_parse(span_of("one_of")), ARG_ONE_OF);
     assert_int_equal(arg_type_parse(span_of("many")), -1);

@@ -498,20 +498,20 @@ static void test_usages(void **state)
     static const char *const usages[] = {
         "add-chart ID PLAN|@FILE [--full] [--hall NAME] [--sheet NAME] [--columns ROLES]",
         ("add-event ID CHART|PLAN|@FILE [--attributes J] [--rules R] [--currency C] [--hall NAME] "
-         "[--sheet NAME] [--columns ROLES]"),
+         "[--sheet NAME] [--columns ROLES] [--draft]"),
         ("best EVENT[,EVENT...] CUSTOMER COUNT [N=TYPE...] [--category C] [--ttl D] [--book] "
          "[--split] [--code C]... [--metadata J] [--answers J] [--method M] [--reference R] "
          "[--unpaid]"),
         "block EVENT SEAT... [--reason T]",
         ("book EVENT CUSTOMER SEAT... [--code C]... [--metadata J] [--answers J] [--method M] "
-         "[--reference R] [--unpaid] [--set-price P] [--booked-at T]"),
+         "[--reference R] [--unpaid] [--set-price P] [--booked-at T] [--override REASON]"),
         "cancel ORDER [SEAT...]",
         "cancel-seat EVENT SEAT [--customer C]",
         "chart CHART [--form json|csv|ranges]",
         "charts [--after CHART]",
-        "close-event EVENT",
+        "close-event EVENT [--online]",
         ("confirm ORDER [ORDER...] [--code C]... [--metadata J] [--answers J] [--merge J] [--price "
-         "P] [--method M] [--reference R] [--unpaid]"),
+         "P] [--method M] [--reference R] [--unpaid] [--override REASON]"),
         "event EVENT",
         "events [--after EVENT]",
         "explain ORDER",
@@ -519,14 +519,15 @@ static void test_usages(void **state)
         "forget CUSTOMER",
         "get KEY",
         "give ORDER CUSTOMER [--code C]...",
-        "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J] [--answers J]",
+        ("hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J] [--answers J] "
+         "[--override REASON]"),
         "keys [PREFIX] [--after KEY]",
-        "move ORDER FROM TO... [--code C]...",
+        "move ORDER FROM TO... [--code C]... [--method M] [--price P] [--override REASON]",
         "my-orders CUSTOMER [--event E] [--status S] [--since T] [--limit N] [--after ORDER]",
         "open-event EVENT",
         "order ORDER",
         "orders [--customer C] [--event E] [--status S] [--since T] [--limit N] [--after ORDER]",
-        "prices EVENT",
+        "prices EVENT [--staff]",
         "release ORDER [SEAT...]",
         "remove-chart CHART",
         "remove-event EVENT [--cancel-orders]",

@@ -42,7 +42,12 @@ static void send_picture(struct http_exchange *x, const struct store *s, struct 
 
 void shop_picture(struct http_exchange *x)
 {
-    const struct store *s = cluster_store(service_cluster(x->conn->server->o.service));
+    struct cluster *cluster = service_cluster(x->conn->server->o.service);
+    if (cluster == NULL) {
+        respond_error(x, 0, ERR_NOTREADY, "try again", "the node is starting or stopping");
+        return;
+    }
+    const struct store *s = cluster_store(cluster);
     struct buf key = BUF_INIT;
     struct span record;
     char type[32];
