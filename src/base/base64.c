@@ -5,6 +5,7 @@
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
+/* Appends the Base64 encoding of `bytes`, with padding. */
 void base64_put(struct buf *out, struct span bytes)
 {
     const uint8_t *p = (const uint8_t *)bytes.data;

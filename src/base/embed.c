@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+/* Returns the file with this name that is embedded in the binary, or NULL. */
 const struct embed_file *embed_find(const char *name)
 {
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {

@@ -25,6 +25,7 @@ const char *error_wire(int code)
     return error_known(code) ? errors[code].wire : "INTERNAL";
 }
 
+/* Returns the HTTP status for an error code: 200 for success, and 500 for an unknown code. */
 int error_http(int code)
 {
     if (code == 0) {
@@ -33,6 +34,7 @@ int error_http(int code)
     return error_known(code) ? errors[code].http : 500;
 }
 
+/* Returns a short, general description of an error code. */
 const char *error_text(int code)
 {
     if (code == 0) {
@@ -41,6 +43,7 @@ const char *error_text(int code)
     return error_known(code) ? errors[code].text : "internal error";
 }
 
+/* Returns the error code that has a protocol name such as "NOTFOUND", or 0 for an unknown name. */
 int error_from_wire(const char *wire, size_t len)
 {
     for (int code = 1; code < ERR_COUNT_; code++) {
@@ -63,6 +66,7 @@ static void replace_control_bytes(char *text)
     }
 }
 
+/* Stores a code and a formatted message in `e`, which may be NULL, and returns `code`. */
 int error_vset(struct error *e, int code, const char *fmt, va_list args)
 {
     if (e != NULL) {
@@ -118,6 +122,7 @@ void error_prefix(struct error *e, const char *fmt, ...)
     replace_control_bytes(e->message);
 }
 
+/* Resets `e` to "no error". `e` may be NULL. */
 void error_clear(struct error *e)
 {
     if (e != NULL) {

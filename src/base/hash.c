@@ -7,13 +7,16 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+/* Returns the 64-bit XXH3 hash of the data. */
 uint64_t hash64(const void *data, size_t len) { return XXH3_64bits(data, len); }
 
+/* Returns the 64-bit XXH3 hash of the data with the given seed. */
 uint64_t hash64_seed(const void *data, size_t len, uint64_t seed)
 {
     return XXH3_64bits_withSeed(data, len, seed);
 }
 
+/* Writes the SHA-256 of the data to `out` as 64 lowercase hex digits and a NUL. */
 void hash_sha256_hex(const void *data, size_t len, char out[SHA256_HEX_BYTES])
 {
     static const char digits[] = "0123456789abcdef";

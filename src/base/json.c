@@ -84,6 +84,7 @@ static const char digit_pairs[] = "000102030405060708091011121314151617181920212
                                   "50515253545556575859606162636465666768697071727374"
                                   "75767778798081828384858687888990919293949596979899";
 
+/* Appends an integer in decimal notation. */
 void json_put_int(struct buf *b, int64_t v)
 {
     char text[24];
@@ -109,12 +110,14 @@ void json_field_string(struct buf *b, const char *key, struct span s)
     json_put_string(b, s);
 }
 
+/* Appends an integer member to the JSON object that is being written. */
 void json_field_int(struct buf *b, const char *key, int64_t v)
 {
     json_put_key(b, key);
     json_put_int(b, v);
 }
 
+/* Appends a boolean member to the JSON object that is being written. */
 void json_field_bool(struct buf *b, const char *key, bool v)
 {
     json_put_key(b, key);

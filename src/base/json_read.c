@@ -31,6 +31,7 @@ enum state {
 
 _Static_assert(JSON_DEPTH_MAX <= 128, "struct json_scan keeps one bit for each level");
 
+/* Prepares a scanner for a JSON text, skipping any byte order mark. The text is not copied. */
 void json_scan_init(struct json_scan *s, struct span text)
 {
     memset(s, 0, sizeof *s);
@@ -40,6 +41,7 @@ void json_scan_init(struct json_scan *s, struct span text)
     s->state = WANT_VALUE;
 }
 
+/* Frees the scanner's buffer for unescaped strings. */
 void json_scan_free(struct json_scan *s) { buf_free(&s->unescaped); }
 
 static enum json_token scan_no_memory(struct json_scan *s)
@@ -367,6 +369,8 @@ static enum json_token read_key(struct json_scan *s)
     return JSON_KEY;
 }
 
+/* Scans and returns the next token. Returns JSON_DONE after the complete value, and JSON_FAILED for
+ * every call after a syntax error. */
 enum json_token json_next(struct json_scan *s)
 {
     if (s->state == BROKEN) {

@@ -15,8 +15,10 @@ static _Atomic bool log_shares;
 static _Atomic unsigned log_shared;
 static _Atomic bool log_marks;
 
+/* Sets the lowest level of message that is logged. */
 void log_set_level(enum log_level level) { atomic_store(&log_level, (int)level); }
 
+/* Redirects log messages to the callback `cb`. NULL restores the default output. */
 void log_set_sink(log_sink_cb cb, void *arg)
 {
     log_sink = cb;
@@ -49,6 +51,8 @@ static size_t put_time(char *out, size_t cap)
     return n + (more > 0 ? (size_t)more : 0);
 }
 
+/* Logs a formatted message, unless `level` is below the current log level. Control characters
+ * become spaces, so that a message is always one line. */
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
     if ((int)level < atomic_load(&log_level)) {
@@ -86,6 +90,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
     atomic_fetch_add(&log_shared, shares);
 }
 
+/* Rate-limits a log message. Returns true at most once every `every_ms`, and counts the suppressed
+ * messages in l->dropped. */
 bool log_allowed(struct log_limit *l, uint64_t now_ms, uint64_t every_ms)
 {
     if (now_ms < l->next_ms) {

@@ -50,6 +50,7 @@ struct span text_utf8_beginning(struct span s)
     return span_make(s.data, i);
 }
 
+/* Returns true if the whole span is valid UTF-8. */
 bool text_is_utf8(struct span s) { return text_utf8_beginning(s).len == s.len; }
 
 void text_put_character(struct buf *out, uint32_t c)
@@ -129,6 +130,8 @@ static bool is_name(struct span s, size_t max)
 bool text_is_id(struct span s) { return is_name(s, ID_BYTES_MAX); }
 bool text_is_label(struct span s) { return is_name(s, SEAT_LABEL_BYTES_MAX); }
 
+/* Parses a decimal integer with an optional minus sign. Returns false for other text or on
+ * overflow. */
 bool text_int64(struct span s, int64_t *out)
 {
     size_t i = 0;
