@@ -133,7 +133,7 @@ extern const struct announcements cluster_listeners;
  * member. lifecycle.c lists the allowed transitions. */
 
 /* Changes this node's membership status, and asserts that the transition is allowed.
- * set_lifecycle() does the same for the lifecycle state. */
+ * set_lifecycle() changes the lifecycle state, with a similar assertion. */
 void set_membership(struct cluster *c, enum membership to);
 void set_lifecycle(struct cluster *c, enum lifecycle to);
 
@@ -233,7 +233,7 @@ uint32_t feature_supported_level(const struct cluster *c);
 uint32_t feature_of_store(const struct store *s);
 
 /* Returns ERR_CONFLICT, with a hint to upgrade, if the store was written in a format that needs a
- * newer binary. feature_check_entry() does the same for a log entry. */
+ * newer binary. feature_check_entry() checks the format of a log entry. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e);
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e);

@@ -5,8 +5,8 @@
  * log/feature_raise.c). Later entries carry the new level in their header.
  *
  * The level never decreases. A binary with a lower level is rejected in the handshake, does not
- * start on data of a higher level, and exits if it receives such an entry. Each error says that a
- * newer version is needed and that the data is intact.
+ * start on data of a higher level, and exits if it receives a log entry of a higher level. Each
+ * error says that a newer version is needed and that the data is intact.
  *
  * Invariants:
  * FL1: An entry of level L comes after an entry that raised the level to L or higher.
@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "cluster/core/core.h"
 
+/* Returns the cluster feature level that is recorded in the store. */
 uint32_t feature_of_store(const struct store *s) { return store_feature_level(s); }
 
 uint32_t cluster_feature_level(const struct cluster *c) { return feature_of_store(c->store); }
@@ -51,6 +52,7 @@ int feature_check_store(const struct cluster *c, const struct store *s, struct e
                : binary_too_old(level, feature_supported_level(c), "the stored state has", e);
 }
 
+/* Returns an error if a log entry needs a higher feature level than this binary supports. */
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e)
 {

@@ -19,6 +19,7 @@ void set_membership(struct cluster *c, enum membership to)
     c->membership = to;
 }
 
+/* Changes the node's lifecycle state, and asserts that the transition is allowed. */
 void set_lifecycle(struct cluster *c, enum lifecycle to)
 {
     static const unsigned allowed[] = {
@@ -45,11 +46,13 @@ const char *cluster_role_name(int role)
     }
 }
 
+/* Returns true if this node is in service and is the Raft leader. */
 bool cluster_is_leader(const struct cluster *c)
 {
     return is_serving(c) && c->raft.state == RAFT_LEADER;
 }
 
+/* Returns this node's role as a ROLE_ constant, for status reports. */
 int own_role(const struct cluster *c)
 {
     if (is_quarantined(c)) {

@@ -71,6 +71,7 @@ void peers_sync(struct cluster *c)
     }
 }
 
+/* Returns the number of voters in the current Raft configuration. */
 unsigned voters_count(const struct cluster *c)
 {
     unsigned n = 0;
@@ -90,6 +91,7 @@ const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id
     return NULL;
 }
 
+/* Returns the member of the current Raft configuration that has this address, or NULL. */
 const struct raft_server *member_by_address(const struct cluster *c, const char *address)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -100,6 +102,7 @@ const struct raft_server *member_by_address(const struct cluster *c, const char 
     return NULL;
 }
 
+/* Returns true if the node is a voter in the current Raft configuration. */
 bool is_voter(const struct cluster *c, uint64_t node_id)
 {
     const struct raft_server *s = member_by_id(c, node_id);
@@ -125,6 +128,7 @@ void peers_drop_strangers(struct cluster *c)
     }
 }
 
+/* Frees the records of all peers. */
 void peers_free(struct cluster *c)
 {
     while (c->peers != NULL) {

@@ -70,6 +70,7 @@ void cluster_yield(struct cluster *c)
     c->env->ops->timer_start(c->core_state->yield_timer, 0);
 }
 
+/* Returns true while the cluster has paused its work to let the event loop run. */
 bool cluster_is_yielding(const struct cluster *c) { return c->core_state->yielding; }
 
 static void on_scheduled(void *arg) { cluster_wake(arg); }
@@ -82,6 +83,7 @@ static void on_yield_timer(void *arg)
     cluster_wake(c);
 }
 
+/* Allocates the private state and the timer of the core submodule. Returns 0 or ERR_NOMEM. */
 int core_state_open(struct cluster *c)
 {
     struct core_state *state = mem_zalloc(sizeof *state);
@@ -94,6 +96,7 @@ int core_state_open(struct cluster *c)
     return state->yield_timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Cancels scheduled work and frees the core submodule's state, if it was allocated. */
 void core_state_close(struct cluster *c)
 {
     struct core_state *state = c->core_state;

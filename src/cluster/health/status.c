@@ -73,6 +73,7 @@ static void fill_members(struct cluster *c, struct cluster_status *out)
     }
 }
 
+/* Fills `out` with this node's role, log positions and view of the cluster. */
 void cluster_status(struct cluster *c, struct cluster_status *out)
 {
     struct health_state *state = c->health_state;
@@ -108,6 +109,7 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
+/* Allocates the private state of the health submodule. Returns 0 or ERR_NOMEM. */
 int health_state_open(struct cluster *c)
 {
     c->health_state = mem_zalloc(sizeof *c->health_state);
@@ -118,6 +120,7 @@ int health_state_open(struct cluster *c)
     return 0;
 }
 
+/* Frees the health submodule's state, if it was allocated. */
 void health_state_close(struct cluster *c)
 {
     if (c->health_state != NULL) {

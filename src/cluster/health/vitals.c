@@ -110,6 +110,7 @@ void vitals_new_term(struct cluster *c)
 
 bool peer_misses_pings(const struct cluster_peer *p) { return p->missed_pings >= MISSED_PINGS_MAX; }
 
+/* Replies to a peer's ping with a pong that echoes `stamp`. */
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     struct buf b = BUF_INIT;

@@ -291,6 +291,8 @@ uint64_t applied_bytes(const struct cluster *c) { return c->log_state->applied_b
 
 /* ---- Reading applied entries that are still in memory ---------------------------------------- */
 
+/* Looks up an applied log entry. Returns false if the entry is not yet applied or is no longer in
+ * memory. out->data points into the log cache. */
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out)
 {
     const struct log_entry *e = index <= c->applied ? log_cache_get(&c->log, index) : NULL;

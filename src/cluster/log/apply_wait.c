@@ -62,6 +62,7 @@ int apply_wait_open(struct cluster *c)
     return w->timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Resets the wait for applying entries and frees its timer, if the timer was created. */
 void apply_wait_close(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

@@ -31,6 +31,7 @@
 
 bool batch_is_open(const struct cluster *c) { return c->log_state->batch; }
 
+/* Returns the number of batches that this node has proposed and that are still pending. */
 unsigned batches_in_flight(const struct cluster *c) { return c->log_state->own_count; }
 
 bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
@@ -326,6 +327,7 @@ int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
     return propose_batch(c, entry, true, e);
 }
 
+/* Closes the open batch without proposing it, and undoes its changes to the store. */
 void cluster_batch_abandon(struct cluster *c)
 {
     ASSERT(c->log_state->batch);
@@ -336,6 +338,7 @@ void cluster_batch_abandon(struct cluster *c)
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
+/* Allocates the private state of the log submodule. Returns 0 or ERR_NOMEM. */
 int log_state_open(struct cluster *c)
 {
     c->log_state = mem_zalloc(sizeof *c->log_state);
@@ -346,6 +349,7 @@ int log_state_open(struct cluster *c)
     return apply_wait_open(c);
 }
 
+/* Frees the log submodule's state, if it was allocated. */
 void log_state_close(struct cluster *c)
 {
     if (c->log_state != NULL) {

@@ -38,6 +38,7 @@ void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
     c->log_state->newest_digest = index;
 }
 
+/* Discards the state digest that was recorded for the log index `index`, if there is one. */
 void digest_forget(struct cluster *c, uint64_t index)
 {
     struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -177,6 +178,7 @@ void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index
     record_peer_digest(c, p, index, digest);
 }
 
+/* Records the state digest that a peer reported for a log index. Non-members are ignored. */
 void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     if (p->member && has_cluster(c)) {

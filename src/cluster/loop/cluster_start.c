@@ -271,4 +271,5 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     return 0;
 }
 
+/* Returns the store to which this node applies the log. */
 struct store *cluster_store(struct cluster *c) { return c->store; }

@@ -78,6 +78,7 @@ int submodules_open(struct cluster *c)
     return rv;
 }
 
+/* Frees the private state of every submodule, even after submodules_open() has failed. */
 void submodules_close(struct cluster *c)
 {
     driver_state_close(c);

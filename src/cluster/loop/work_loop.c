@@ -98,6 +98,7 @@ static void on_tick(void *arg)
     cluster_wake(c);
 }
 
+/* Creates the work loop's tick timer without starting it. Returns 0 or ERR_NOMEM. */
 int work_loop_open(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -106,12 +107,14 @@ int work_loop_open(struct cluster *c)
     return state->tick_timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Starts the tick timer and schedules the first run of the work loop. */
 void work_loop_start(struct cluster *c)
 {
     c->env->ops->timer_start(c->loop_state->tick_timer, c->loop_state->tick_ms);
     cluster_schedule(c);
 }
 
+/* Frees the work loop's tick timer, if it was created. */
 void work_loop_close(struct cluster *c)
 {
     if (c->loop_state != NULL && c->loop_state->tick_timer != NULL) {

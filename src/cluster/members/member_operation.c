@@ -274,6 +274,7 @@ void cluster_drain(struct cluster *c, bool on)
     cluster_schedule(c);
 }
 
+/* Returns true if this node is draining, which means that it avoids being the leader. */
 bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
 /* Transfers leadership if this leader is draining (the operator has asked it not to lead) and
@@ -368,6 +369,7 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
     }
 }
 
+/* Returns the name of a stage of a membership change, or "unknown". */
 const char *change_stage_name(int stage)
 {
     static const char *const names[] = { "asking",    "reaching", "waiting",  "logging", "learning",

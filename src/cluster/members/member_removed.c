@@ -6,9 +6,9 @@
  * notice if it refers to a newer configuration than its own, and then stops serving. It still
  * responds to hello frames, so it can be added again with its old data.
  *
- * A lagging member may wrongly send such a notice to a node that was just added. A notice therefore
- * takes effect only after half an election timeout without contact from a leader, and later entries
- * from a leader reverse it.
+ * A lagging member may wrongly send a removal notice to a node that was just added. A notice
+ * therefore takes effect only after half an election timeout without contact from a leader, and
+ * later entries from a leader reverse it.
  *
  * None of this is stored. A removed node that restarts is notified again. */
 #define LOG_MODULE "member"

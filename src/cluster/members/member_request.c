@@ -335,12 +335,14 @@ void member_tick(struct cluster *c)
     }
 }
 
+/* Allocates the private state of the membership submodule. Returns 0 or ERR_NOMEM. */
 int members_state_open(struct cluster *c)
 {
     c->members_state = mem_zalloc(sizeof *c->members_state);
     return c->members_state != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the membership submodule's state. Pending requests are freed without a callback. */
 void members_state_close(struct cluster *c)
 {
     struct members_state *state = c->members_state;

@@ -49,6 +49,7 @@ void caught_up_as_leader(struct cluster *c)
     state->current_ms = state->goal_ms = now_ms(c);
 }
 
+/* Clears the flag that records that this node has learned how far the log is committed. */
 void caught_up_reset(struct cluster *c) { c->driver_state->learned = false; }
 
 /* Returns the milliseconds since this node last knew that it had applied all committed entries. */

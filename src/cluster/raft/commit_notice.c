@@ -37,12 +37,14 @@ static void on_timer(void *arg)
     }
 }
 
+/* Creates the timer for notifying followers of commits. Returns 0 or ERR_NOMEM. */
 int notice_open(struct cluster *c)
 {
     c->driver_state->notice_timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->notice_timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the timer for notifying followers of commits, if it was created. */
 void notice_close(struct cluster *c)
 {
     if (c->driver_state->notice_timer != NULL) {

@@ -186,12 +186,14 @@ void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
     send_held(c, p);
 }
 
+/* Creates the timer that sends delayed Raft messages. Returns 0 or ERR_NOMEM. */
 int pacing_open(struct cluster *c)
 {
     c->driver_state->pace_timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->pace_timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the timer that sends delayed Raft messages, if it was created. */
 void pacing_close(struct cluster *c)
 {
     if (c->driver_state->pace_timer != NULL) {

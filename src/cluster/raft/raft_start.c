@@ -13,6 +13,7 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/raft_state.h"
 
+/* Allocates the private state of the submodule that drives libraft. Returns 0 or ERR_NOMEM. */
 int driver_state_open(struct cluster *c)
 {
     c->driver_state = mem_zalloc(sizeof *c->driver_state);
@@ -158,6 +159,7 @@ bool driver_had_entry_at_start(const struct cluster *c, uint64_t index)
     return index <= c->driver_state->started_last;
 }
 
+/* Closes libraft, and frees the driver's timers, unsent messages and private state. */
 void driver_state_close(struct cluster *c)
 {
     struct driver_state *r = c->driver_state;

@@ -112,12 +112,14 @@ static void on_timer(void *arg)
     cluster_wake(c);
 }
 
+/* Creates the timer for libraft's timeouts. Returns 0 or ERR_NOMEM. */
 int timer_open(struct cluster *c)
 {
     c->driver_state->timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->timer != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the timer for libraft's timeouts, if it was created. */
 void timer_close(struct cluster *c)
 {
     if (c->driver_state->timer != NULL) {

@@ -245,10 +245,12 @@ int cluster_local_ready(const struct cluster *c, struct error *e)
     return 0;
 }
 
+/* Allocates the private state for linearizable reads. Returns 0 or ERR_NOMEM. */
 int reads_state_open(struct cluster *c)
 {
     c->reads_state = mem_zalloc(sizeof *c->reads_state);
     return c->reads_state != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the private state for linearizable reads. */
 void reads_state_close(struct cluster *c) { mem_free(c->reads_state); }

@@ -112,6 +112,8 @@ static void request_from_leader(struct index_request *a)
     }
 }
 
+/* Requests from the leader the log index that a linearizable read must wait for. `cb` is called
+ * later from the event loop, once this node has applied that index or the request has failed. */
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 {
     struct index_request *a = mem_must_alloc(sizeof *a);
@@ -144,6 +146,8 @@ void read_index_tick(struct cluster *c)
     }
 }
 
+/* Fails pending read index requests with ERR_CANCELED, except those that a read or an index wait
+ * still points to. */
 void read_index_cancel(struct cluster *c)
 {
     for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {

@@ -227,6 +227,8 @@ static bool name_ok(struct span name)
     return ok && !(name.len > 5 && memcmp(name.data + name.len - 5, ".part", 5) == 0);
 }
 
+/* Starts writing a backup to a file in backups/ in the data directory. `cb` receives the result,
+ * and is called immediately if `name` is invalid. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg)
 {

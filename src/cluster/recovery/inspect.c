@@ -189,6 +189,7 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     return rc;
 }
 
+/* Frees the store and the configuration that cluster_inspect() loaded, and zeroes `out`. */
 void cluster_inspection_free(struct cluster_inspection *out)
 {
     store_free(out->store);

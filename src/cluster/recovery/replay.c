@@ -139,6 +139,7 @@ struct replay_reader {
     char part[PART_BYTES];
 };
 
+/* Creates a reader for the replay data that `r` describes. Aborts if memory runs out. */
 struct replay_reader *replay_reader_new(const struct cluster_replay *r)
 {
     struct replay_reader *reader = mem_must_alloc(sizeof *reader);

@@ -249,6 +249,8 @@ static int sync_parent(struct restore *x, struct error *e)
     return rc;
 }
 
+/* Completes a restore by renaming the temporary directory to the data directory. Frees `x`, even on
+ * failure. */
 int restore_finish(struct restore *x, struct error *e)
 {
     /* The rename is atomic (invariant RS2), and replaces DIR if that is an empty directory. */

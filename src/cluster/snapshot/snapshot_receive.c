@@ -110,6 +110,8 @@ static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
     }
 }
 
+/* Abandons the incoming snapshot transfer, if any. If a background job is using the transfer, it is
+ * freed later. */
 void snapshot_receive_abort(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;
@@ -360,6 +362,8 @@ static void process_next_chunk(struct snapshot_receiving *r)
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }
 
+/* Queues a received snapshot chunk for writing. A chunk of another transfer is ignored, and an
+ * unexpected offset or size fails the transfer. */
 void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *in)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;

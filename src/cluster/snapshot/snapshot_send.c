@@ -75,6 +75,7 @@ void snapshot_send_abort(struct cluster_peer *p, const char *why)
     }
 }
 
+/* Aborts every outgoing snapshot transfer, giving `why` as the reason. */
 void snapshot_send_abort_all(struct cluster *c, const char *why)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -103,6 +104,7 @@ void snapshot_send_reset_backoff(struct cluster_peer *p)
     p->send_retry_ms = p->send_pause_ms = 0;
 }
 
+/* Returns true if a snapshot is being sent to any peer. */
 bool snapshot_send_active(const struct cluster *c)
 {
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -284,6 +286,7 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
     }
 }
 
+/* Aborts outgoing snapshot transfers whose peer has disconnected or stopped acknowledging. */
 void snapshot_send_tick(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

@@ -441,12 +441,14 @@ uint64_t cluster_snapshot_bytes(const struct cluster *c) { return c->snapshot_st
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
+/* Allocates the private state of the snapshot submodule. Returns 0 or ERR_NOMEM. */
 int snapshot_state_open(struct cluster *c)
 {
     c->snapshot_state = mem_zalloc(sizeof *c->snapshot_state);
     return c->snapshot_state != NULL ? 0 : ERR_NOMEM;
 }
 
+/* Frees the snapshot submodule's state, including a received store that was not yet installed. */
 void snapshot_state_close(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;

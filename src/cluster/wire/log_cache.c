@@ -32,12 +32,14 @@ struct log_payload *payload_of_buf(struct buf *b)
     return p;
 }
 
+/* Adds a reference to the payload and returns the payload. */
 struct log_payload *payload_ref(struct log_payload *p)
 {
     p->refs++;
     return p;
 }
 
+/* Releases a reference, and frees the payload with the last one. `p` may be NULL. */
 void payload_unref(struct log_payload *p)
 {
     if (p == NULL || --p->refs > 0) {
@@ -51,6 +53,7 @@ void payload_unref(struct log_payload *p)
     mem_free(p);
 }
 
+/* Initializes an empty cache whose first entry will have index 1. */
 void log_cache_init(struct log_cache *l)
 {
     memset(l, 0, sizeof *l);
@@ -73,6 +76,7 @@ static void drop_all(struct log_cache *l)
     l->bytes = 0;
 }
 
+/* Releases all entries and leaves the cache empty. */
 void log_cache_free(struct log_cache *l)
 {
     drop_all(l);

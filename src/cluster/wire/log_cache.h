@@ -21,8 +21,8 @@ struct log_payload {
 };
 
 /* Takes ownership of a block from raft_malloc(), and returns it as a payload with one reference.
- * payload_of_buf() does the same for a buffer's memory. Both abort the process if memory runs out,
- * because the log cannot skip an entry. */
+ * payload_of_buf() makes a payload from a buffer's memory. Both abort the process if memory runs
+ * out, because the log cannot skip an entry. */
 struct log_payload *payload_of_raft(void *base);
 /* Takes over the memory of `b`, and leaves `b` empty. */
 struct log_payload *payload_of_buf(struct buf *b);

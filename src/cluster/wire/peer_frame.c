@@ -2,6 +2,7 @@
  * buf.failed. A decoder accepts only what the matching encoder writes. */
 #include "cluster/wire/peer_frame.h"
 
+/* Encodes a WIRE_HELLO message, including its type byte. */
 void wire_put_hello(struct buf *b, const struct wire_hello *h)
 {
     buf_put_u8(b, WIRE_HELLO);
@@ -16,6 +17,7 @@ void wire_put_hello(struct buf *b, const struct wire_hello *h)
     }
 }
 
+/* Decodes a WIRE_HELLO message after its type byte. Returns 0 or ERR_CORRUPT. */
 int wire_get_hello(struct reader *r, struct wire_hello *h)
 {
     h->state = reader_u8(r);
@@ -38,6 +40,7 @@ int wire_get_hello(struct reader *r, struct wire_hello *h)
     return reader_left(r) == 0 ? 0 : ERR_CORRUPT;
 }
 
+/* Encodes the message that starts a snapshot transfer, including its type byte. */
 void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s)
 {
     buf_put_u8(b, WIRE_SNAP_BEGIN);
@@ -49,6 +52,7 @@ void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s)
     buf_put_span(b, s->meta);
 }
 
+/* Decodes a WIRE_SNAP_BEGIN message after its type byte. Returns 0 or ERR_CORRUPT. */
 int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
 {
     s->transfer = reader_u64(r);
@@ -64,6 +68,7 @@ int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
     return 0;
 }
 
+/* Encodes a request for a membership change, including its type byte. */
 void wire_put_change(struct buf *b, const struct wire_change *a)
 {
     buf_put_u8(b, WIRE_CHANGE_REQUEST);
@@ -75,6 +80,7 @@ void wire_put_change(struct buf *b, const struct wire_change *a)
     buf_put_span(b, a->other);
 }
 
+/* Decodes a request for a membership change after its type byte. Returns 0 or ERR_CORRUPT. */
 int wire_get_change(struct reader *r, struct wire_change *a)
 {
     a->id = reader_u64(r);
@@ -89,6 +95,7 @@ int wire_get_change(struct reader *r, struct wire_change *a)
     return !r->failed && reader_left(r) == 0 && fits && a->id != 0 ? 0 : ERR_CORRUPT;
 }
 
+/* Encodes a progress report on a membership change, including its type byte. */
 void wire_put_change_state(struct buf *b, const struct wire_change_state *s)
 {
     buf_put_u8(b, WIRE_CHANGE_STATE);
@@ -103,6 +110,8 @@ void wire_put_change_state(struct buf *b, const struct wire_change_state *s)
     buf_put_span(b, s->hint);
 }
 
+/* Decodes a progress report on a membership change after its type byte. Returns 0 or
+ * ERR_CORRUPT. */
 int wire_get_change_state(struct reader *r, struct wire_change_state *s)
 {
     s->id = reader_u64(r);
