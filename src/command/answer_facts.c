@@ -19,6 +19,9 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
     }
 }
 
+/* Decodes the "facts" of a response: tagged values, such as the order's ID and expiry time, that
+ * accompany the response so that the servers need not parse its JSON. If the bytes are malformed,
+ * it returns the values that precede the damage. */
 struct answer_facts facts_read(struct span encoded)
 {
     struct answer_facts f = { 0 };
@@ -62,6 +65,7 @@ static const struct {
     [OFFER_POSSIBLE] = { "possible", "possible: " },
 };
 
+/* Returns the name of the JSON member that holds this kind of offer in a response. */
 const char *offer_field_name(enum offer_kind kind) { return offers[kind].field; }
 
 /* Returns the position just after the first occurrence of `form` in `hint`, or NULL. It must start

@@ -67,7 +67,8 @@ static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struc
 /* Records that a JSON object of `json_len` bytes was written with `index` as its last member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 
-/* Decodes facts. If the bytes are malformed, it returns the facts that precede the damage. */
+/* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are
+ * malformed, it returns the values that precede the damage. */
 struct answer_facts facts_read(struct span encoded);
 
 /* An error can suggest other seats in its fields `free_nearby` and `possible`. Users' policies and

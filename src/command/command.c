@@ -35,6 +35,7 @@ static int name_index(const char *const *names, struct span name)
     return -1;
 }
 
+/* Returns the name of an argument type (an ARG_ constant), or "?" if the type is unknown. */
 const char *arg_type_name(int type)
 {
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
@@ -60,14 +61,20 @@ const char *arg_type_help(int type)
     }
 }
 
+/* Returns the argument type (an ARG_ constant) with this name, or -1. */
 int arg_type_parse(struct span name) { return name_index(type_names, name); }
+/* Returns the name of an access level (an ACCESS_ constant), or "?" if the level is unknown. */
 const char *access_name(int level)
 {
     return level >= 0 && level <= ACCESS_ADMIN ? level_names[level] : "?";
 }
+
+/* Returns the access level (an ACCESS_ constant) with this name, or -1. */
 int access_parse(struct span name) { return name_index(level_names, name); }
 
+/* Returns the name of a staff role, which must be valid. */
 const char *staff_role_name(int role) { return staff_role_names[role - STAFF_DOOR]; }
+/* Returns the STAFF_ constant for the name of a staff role, or -1 if the name is unknown. */
 int staff_role_parse(struct span name)
 {
     int index = name_index(staff_role_names, name);

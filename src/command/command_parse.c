@@ -238,7 +238,7 @@ static int min_index_option(struct parse *p, struct span inlined)
 }
 
 /* Parses an option that all commands share, such as --request or --dry-run. Sets *known to false if
- * `name` is not such an option. `inlined` is the text after '=', if any. */
+ * `name` is not a shared option. `inlined` is the text after '=', if any. */
 static int common_option(struct parse *p, struct span name, struct span inlined, bool *known)
 {
     const struct command_def *def = p->def;
@@ -531,6 +531,7 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
     return 0;
 }
 
+/* Frees the buffers of a parsed call and zeroes the struct. */
 void call_free(struct call *c)
 {
     call_clear(c);

@@ -62,8 +62,10 @@ static void free_entry(struct registered *entry)
     command_def_free(entry->replaced);
 }
 
+/* Creates an empty command registry. Returns NULL if memory runs out. */
 struct registry *registry_new(void) { return mem_zalloc(sizeof(struct registry)); }
 
+/* Frees the registry and its entries. `r` may be NULL. */
 void registry_free(struct registry *r)
 {
     if (r == NULL) {
@@ -344,6 +346,8 @@ static bool reserve_entry(struct registry *r)
     return true;
 }
 
+/* Validates a command definition and registers it, possibly replacing an earlier command. Fails if
+ * the definition is invalid, if its names conflict or if memory runs out. */
 int registry_add(struct registry *r, struct command_def *def, struct error *e)
 {
     int rc = command_def_check(def, e);
@@ -376,6 +380,7 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     return 0;
 }
 
+/* Removes and frees all registered commands of one kind. */
 void registry_remove_kind(struct registry *r, int kind)
 {
     size_t kept = 0;
@@ -417,4 +422,6 @@ const char *registry_nearest(const struct registry *r, struct span name)
 
 uint64_t registry_changes(const struct registry *r) { return r->changes; }
 size_t registry_count(const struct registry *r) { return r->visible_count; }
+
+/* Returns the command at position `i`, which must be less than registry_count(). */
 const struct command_def *registry_at(const struct registry *r, size_t i) { return r->defs[i].def; }

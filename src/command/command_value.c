@@ -215,6 +215,7 @@ static int parse_json_seat(struct span text, struct buf *scratch, struct seat_wo
     return rc;
 }
 
+/* Parses a seat argument, which is either plain text or a JSON object. `e` may be NULL. */
 int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out, struct error *e)
 {
     struct error ignored;

@@ -24,6 +24,7 @@ bool user_meets(const struct policy_user *user, int access, int staff_role)
     return user->access >= access || (staff_role != STAFF_UNSET && user->staff_role >= staff_role);
 }
 
+/* Returns true if the user's access level or staff role is high enough for the command. */
 bool user_may_run(const struct policy_user *user, const struct command_def *def)
 {
     return user->access >= def->access || user->staff_role >= command_staff_role(def);
