@@ -38,6 +38,7 @@ uint64_t client_now_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
+/* Sleeps for `ms` milliseconds, or until a signal arrives. */
 void client_pause_ms(unsigned ms) { (void)poll(NULL, 0, (int)ms); }
 
 char **client_addresses(const char *text)
@@ -62,6 +63,7 @@ char **client_addresses(const char *text)
     return list;
 }
 
+/* Frees a NULL-terminated list of addresses. `list` may be NULL. */
 void client_addresses_free(char **list)
 {
     for (char **p = list; p != NULL && *p != NULL; p++) {
@@ -121,6 +123,8 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
     return code;
 }
 
+/* Closes the connection, if there is one, and resets the console session. The client can
+ * reconnect. */
 void client_disconnect(struct client *c)
 {
     if (c->redis != NULL) {
@@ -133,6 +137,7 @@ void client_disconnect(struct client *c)
     buf_clear(&c->prompt);
 }
 
+/* Selects the next node in the client's address list, wrapping around at the end. */
 void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 
 /* Opens a TCP connection. If the host is unreachable, the result is NULL or has `err` set. */
@@ -362,6 +367,7 @@ int client_open(const struct client_options *o, struct client **out, struct erro
     return 0;
 }
 
+/* Closes the connection and frees the client. */
 void client_close(struct client *c)
 {
     client_disconnect(c);
@@ -373,8 +379,10 @@ void client_close(struct client *c)
     mem_free(c);
 }
 
+/* Returns the address of the currently selected node. */
 const char *client_address(const struct client *c) { return c->addresses[c->at]; }
 
+/* Generates a random request ID of 32 hex digits. */
 void client_make_id(char out[CLIENT_ID_BYTES])
 {
     unsigned char raw[16];

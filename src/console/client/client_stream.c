@@ -235,6 +235,7 @@ static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
 
 int client_session(struct client *c, struct error *e) { return open_session(c, SESSION_MS, e); }
 
+/* Returns the number of console sessions that this client has opened. */
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
 /* If `r` is a `resume` frame, stores its arguments and returns true. With these arguments, a
@@ -365,6 +366,8 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
     }
 }
 
+/* Sends a script to the node and runs it in a console session, which is opened first if
+ * necessary. */
 int client_run(struct client *c, const struct client_script *script,
                const struct client_hooks *hooks, struct error *e, struct buf *traceback)
 {

@@ -4,6 +4,8 @@
 #include "base/log.h"
 #include "raftio/env_uv/env_uv.h"
 
+/* Creates the event loop and the env for a subcommand that works on files without a running
+ * node. */
 int offline_open(struct offline *o, struct error *e)
 {
     *o = (struct offline){ 0 };
@@ -18,6 +20,7 @@ int offline_open(struct offline *o, struct error *e)
     return rc;
 }
 
+/* Makes offline_run() return. It is a completion callback, and `arg` is the struct offline. */
 void offline_done(void *arg)
 {
     struct offline *o = arg;
@@ -25,6 +28,7 @@ void offline_done(void *arg)
     uv_stop(&o->loop);
 }
 
+/* Runs the event loop until offline_done() has been called. */
 void offline_run(struct offline *o)
 {
     while (!o->done) {
@@ -32,6 +36,7 @@ void offline_run(struct offline *o)
     }
 }
 
+/* Frees the env, waits for its handles to close, and closes the event loop. */
 void offline_close(struct offline *o)
 {
     env_uv_free(o->env);

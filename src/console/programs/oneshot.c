@@ -464,6 +464,8 @@ static int send_script(struct client *client, struct client_script script, char 
     return status;
 }
 
+/* Runs the script file argv[0] on the node, with the rest of `argv` as its arguments. Returns an
+ * exit status. */
 int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
                           char **argv, struct error *e, struct buf *traceback)
 {

@@ -146,6 +146,7 @@ static const char usage_end[] =
     "rediss://HOST:PORT connects with TLS, and --ca FILE sets the CA certificate to trust.\n"
     "--NAME=VALUE is the same as --NAME VALUE.\n";
 
+/* Prints the usage text of all subcommands. */
 void usage_print(FILE *out)
 {
     for (size_t i = 0; i < sizeof usages / sizeof usages[0]; i++) {

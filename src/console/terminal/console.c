@@ -67,6 +67,7 @@ static struct span trim_blanks(struct span s)
     return s;
 }
 
+/* Returns true if the line contains only whitespace. */
 bool console_is_blank(struct span line) { return trim_blanks(line).len == 0; }
 
 static struct span statement_text(const struct console *c) { return buf_span(&c->statement); }

@@ -40,6 +40,7 @@ bool interrupt_catch(bool guard)
     return true;
 }
 
+/* Restores the signal handlers that were in place before this module installed its own. */
 void interrupt_release(void)
 {
     (void)sigaction(SIGINT, &old_int, NULL);
@@ -49,6 +50,7 @@ void interrupt_release(void)
     }
 }
 
+/* Discards pending interrupts: drains the signal pipe and resets the count. */
 void interrupt_clear(void)
 {
     char drain[64];
@@ -57,8 +59,10 @@ void interrupt_clear(void)
     count = 0;
 }
 
+/* Returns the number of interrupts since interrupt_clear() was last called. */
 unsigned interrupt_count(void) { return (unsigned)count; }
 
+/* Returns the address of the interrupt count, for code that polls it. */
 const volatile sig_atomic_t *interrupt_counter(void) { return &count; }
 
 int interrupt_fd(void) { return ends[0]; }

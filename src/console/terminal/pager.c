@@ -1,5 +1,5 @@
 /* Shows long responses page by page on a terminal. A line that wraps is counted as one line, so
- * such a page may scroll a little. */
+ * a page with long lines may scroll a little. */
 #include "console/terminal/terminal_io.h"
 
 #include <errno.h>

@@ -165,6 +165,7 @@ int render_new(const char *format, FILE *out, struct render **result, struct err
     return 0;
 }
 
+/* Closes the renderer's Lua state and frees the renderer. */
 void render_free(struct render *r)
 {
     if (r->L != NULL) {
@@ -176,6 +177,7 @@ void render_free(struct render *r)
 
 void render_paged(struct render *r, bool paged) { r->paged = paged && r->tty; }
 
+/* Returns true if the output goes to a terminal. */
 bool render_on_terminal(const struct render *r) { return r->tty; }
 
 /* Gets the terminal's size, or 80 by 24 if it is unknown. */
@@ -187,6 +189,7 @@ static void terminal_size(const struct render *r, int *width, int *height)
     *height = known && size.ws_row > 0 ? size.ws_row : 24;
 }
 
+/* Returns the width of the output in columns. */
 int render_width(const struct render *r)
 {
     int width, height;

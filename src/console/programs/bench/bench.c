@@ -218,6 +218,7 @@ static const char usage_text[] =
     "each BATCH. --stages shows each node's time per request by stage, and where requests waited.\n"
     "Defaults: book, 64 clients, pipeline 1, no BATCH, 5 seconds, at most 1,000,000 requests.\n";
 
+/* Prints the usage text of `usher bench`. */
 void bench_usage(FILE *out) { (void)fputs(usage_text, out); }
 
 /* Parses an integer from 1 to `high`. Returns false for anything else. */

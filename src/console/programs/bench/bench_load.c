@@ -37,6 +37,7 @@ struct bench_connection {
     bool blocked;       /* True while waiting for the socket to become writable. */
 };
 
+/* Returns the monotonic time in nanoseconds. */
 uint64_t bench_now_ns(void)
 {
     struct timespec t;
@@ -333,6 +334,7 @@ int bench_load_connect(struct bench_load *b, const char *address, struct error *
     return 0;
 }
 
+/* Closes and frees the load generator's connections, but does not free `b` itself. */
 void bench_load_free(struct bench_load *b)
 {
     for (size_t i = 0; b->connections != NULL && i < b->clients; i++) {

@@ -129,6 +129,7 @@ int bench_stages_end(struct bench_stages *s, struct error *e)
     return code;
 }
 
+/* Closes the connections to the measured nodes and frees `s`, which may be NULL. */
 void bench_stages_free(struct bench_stages *s)
 {
     for (size_t i = 0; s != NULL && i < s->count; i++) {
@@ -172,6 +173,7 @@ static double wait_us(const struct measured_field *f)
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
 }
 
+/* Prints a table of the time that each node spent per request in each processing stage. */
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
     const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
@@ -201,6 +203,7 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
     (void)fputc('\n', out);
 }
 
+/* Appends a JSON array with the time that each node spent per request in each processing stage. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
     const double divisor = requests > 0 ? 1e3 * (double)requests : 1;

@@ -25,6 +25,7 @@ static double bucket_us(size_t bucket)
     return (double)ns / 1000.0;
 }
 
+/* Records one duration, given in nanoseconds. */
 void histogram_add(struct histogram *h, uint64_t ns)
 {
     h->buckets[bucket_of(ns)]++;

@@ -154,8 +154,8 @@ static int fetch_status(const struct recovery *r, const char *address, struct bu
 
 /* Determines whether a member is running at its address, and sets *last to the last log index that
  * the node there reports, if any. A node may be unidentifiable, because it needs another password
- * or is paused. Such a node is assumed to be the member, because two separate majorities would
- * corrupt the cluster. */
+ * or is paused. An unidentifiable node is assumed to be the member, because two separate majorities
+ * would corrupt the cluster. */
 static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
                                int64_t *last)
 {

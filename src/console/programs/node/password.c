@@ -114,6 +114,7 @@ int password_get(const char *user, char **out, struct error *e)
     return code;
 }
 
+/* Overwrites a password in memory and frees it. `password` may be NULL. */
 void password_free(char *password)
 {
     if (password != NULL) {

@@ -29,6 +29,7 @@
 /* How long to wait to learn whether the cluster overrides a local command. */
 #define PROBE_MS        1000
 
+/* Prints the usage text of `usher plugin`. */
 void plugin_usage(FILE *out)
 {
     (void)fputs(

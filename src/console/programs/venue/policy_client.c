@@ -45,6 +45,7 @@ static int report_error(const struct error *e)
     return e->code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
+/* Prints the usage text of `usher policy`. */
 void policy_usage(FILE *out)
 {
     (void)fputs(

@@ -57,6 +57,7 @@ static const struct key {
 
 #define KEY_COUNT (sizeof keys / sizeof keys[0])
 
+/* Returns true if the node that hosts this console has been asked to stop. */
 bool terminal_node_stopping(const struct terminal *t)
 {
     return t->c->o->stop != NULL && *t->c->o->stop != 0;
@@ -318,6 +319,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     return true;
 }
 
+/* Registers the paste handler and the console's key bindings with libedit. */
 void terminal_bind_keys(struct terminal *t)
 {
     /* Use the wide-character call, because libedit leaks its copies of narrow names. */

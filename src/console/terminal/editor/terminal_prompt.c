@@ -13,6 +13,7 @@
 /* After this time without a reply, the prompt shows the node as not responding. */
 #define UNRESPONSIVE_MS    2500
 
+/* Returns the terminal that owns a libedit instance. */
 struct terminal *terminal_of(EditLine *el)
 {
     struct terminal *t = NULL;
@@ -32,6 +33,7 @@ char *terminal_prompt(EditLine *el)
     return t->drawn;
 }
 
+/* Returns the current hint, which libedit displays as the right-hand prompt. */
 char *terminal_right_prompt(EditLine *el)
 {
     const struct terminal *t = terminal_of(el);
@@ -99,6 +101,7 @@ bool terminal_update_hint(struct terminal *t)
     return true;
 }
 
+/* Reads the window size into t->size. Returns true if the size has changed. */
 bool terminal_update_size(struct terminal *t)
 {
     struct winsize now;
