@@ -387,6 +387,7 @@ static int choose_program(int argc, char **argv)
     return status;
 }
 
+/* Runs the subcommand that the arguments select, and returns its exit status. */
 int main(int argc, char **argv)
 {
     /* Writing to a closed connection must fail with EPIPE instead of killing the process. */
