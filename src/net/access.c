@@ -62,6 +62,7 @@ static void account_free(struct account *account)
     mem_free(account);
 }
 
+/* Frees all accounts and `a` itself. `a` may be NULL. */
 void access_free(struct access *a)
 {
     while (a != NULL && a->accounts != NULL) {
@@ -300,6 +301,8 @@ int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_
     return 0;
 }
 
+/* Caches the digest of a password that the caller has verified, so that later logins are fast. Sets
+ * `*user` to the account's user. The account must exist. */
 void access_cache_password(struct access *a, struct span name, struct span password,
                            struct policy_user *user)
 {

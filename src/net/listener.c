@@ -555,4 +555,5 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
     return 0;
 }
 
+/* Gives the listener the cluster to which it passes connections from peers. */
 void listener_set_cluster(struct listener *l, struct cluster *c) { l->o.cluster = c; }

@@ -68,6 +68,8 @@ static void reject_misdirected_http(const struct listener *l, const struct new_c
     }
 }
 
+/* Sends a permission error to a new connection and closes it. The error is HTTP 403 if `web` is
+ * true, and a RESP error otherwise. */
 void listener_reject_remote(int fd, bool web, const char *text)
 {
     const struct new_client client = { .fd = fd };
@@ -82,6 +84,7 @@ void listener_reject_remote(int fd, bool web, const char *text)
 
 /* ---- Descriptors --------------------------------------------------------------- */
 
+/* Logs that file descriptors are running out, at most once every 10 seconds. */
 void listener_warn_low_fds(struct listener *l)
 {
     if (log_allowed(&l->low_fds_warning, uv_now(l->o.loop), 10000)) {
@@ -96,6 +99,7 @@ static void reject_low_fds(const struct new_client *client)
                    "raise its `ulimit -n`\r\n");
 }
 
+/* Rejects and closes a new connection because few file descriptors are left. */
 void listener_reject_low_fds(int fd) { reject_low_fds(&(struct new_client){ .fd = fd }); }
 
 size_t listener_count_free_fds(int fd, size_t *reserved)

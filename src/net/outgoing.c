@@ -200,6 +200,8 @@ void outgoing_metrics(void *arg, struct buf *out)
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
+/* Creates the clients for outgoing HTTP requests and mail, as far as the profile configures
+ * them. */
 int outgoing_new(const struct outgoing_options *options, struct outgoing **out, struct error *e)
 {
     const struct config_outgoing *config = options->config;

@@ -1,5 +1,5 @@
 /* Detects a connection's protocol from its first bytes. Anything unrecognized is treated as RESP,
- * so such a client gets a RESP error. */
+ * so a client with an unknown protocol gets a RESP error. */
 #include "net/sniff.h"
 
 #include <string.h>

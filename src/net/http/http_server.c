@@ -9,6 +9,7 @@
 
 #define SWEEP_MS 1000
 
+/* Returns the number of open HTTP connections. */
 size_t http_connections(const struct http *h) { return h->count; }
 
 /* Periodically checks every connection for timeouts and evicts expired list pages. */
@@ -74,6 +75,7 @@ static void on_end(void *arg)
     }
 }
 
+/* Creates the HTTP server and starts its periodic timer. */
 int http_new(const struct http_options *o, struct http **out, struct error *e)
 {
     struct proxies *proxies = NULL;

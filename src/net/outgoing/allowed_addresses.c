@@ -30,6 +30,7 @@ static void free_parts(struct url_parts *p)
     curl_free(p->path);
 }
 
+/* Frees the list of addresses that outgoing requests may use. `a` may be NULL. */
 void allowed_free(struct allowed_addresses *a)
 {
     while (a != NULL && a->first != NULL) {

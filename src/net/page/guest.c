@@ -16,6 +16,7 @@ static void derive_customer_id(struct guest *g)
     (void)snprintf(g->customer, sizeof g->customer, "guest-%.32s", digest);
 }
 
+/* Creates a guest with a random token, and derives the guest's customer ID from that token. */
 void guest_new(struct env *env, struct guest *out)
 {
     static const char digits[] = "0123456789abcdef";

@@ -82,6 +82,7 @@ static void remove_entry(struct visitors *v, struct guest_network *entry)
     mem_free(entry);
 }
 
+/* Frees the table of visitors and all its entries. `v` may be NULL. */
 void visitors_free(struct visitors *v)
 {
     while (v != NULL && v->by_use.first != NULL) {

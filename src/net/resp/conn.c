@@ -291,6 +291,7 @@ static void on_flush(void *arg)
 
 /* ---- Reading ---------------------------------------------------------------------- */
 
+/* Resumes reading from the connection if `on` is true, and pauses reading otherwise. */
 void resp_conn_set_reading(struct resp_conn *c, bool on)
 {
     if (c->reading != on) {
@@ -383,6 +384,7 @@ void resp_accept(struct resp *r, struct env *env, struct env_stream *stream)
     env->ops->stream_start(stream, &events, c);
 }
 
+/* Returns the number of open RESP connections. */
 size_t resp_connections(const struct resp *r) { return r->count; }
 
 /* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
@@ -447,6 +449,7 @@ static void on_sweep(uv_timer_t *t)
     }
 }
 
+/* Creates the RESP server and starts its periodic timer. */
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
 {
     struct resp *r = mem_zalloc(sizeof *r);
@@ -464,6 +467,8 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
     return 0;
 }
 
+/* Frees a closing server and calls its close callback, but only once its timer, connections and
+ * authentication jobs are all gone. */
 void resp_free_when_closed(struct resp *r)
 {
     if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_jobs.first != NULL) {

@@ -31,6 +31,8 @@ enum parsed {
     PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
+/* Returns true if the next request may be parsed: the connection is open, no earlier request blocks
+ * it, and its pipeline and output are below their limits. */
 bool resp_conn_can_parse(const struct resp_conn *c)
 {
     return !c->closing && !c->ending && c->auth == NULL && c->next_part == NULL &&
@@ -84,6 +86,8 @@ bool request_add_arg(struct resp_request *req, struct span arg)
     return req->argc < REQUEST_ARGS_MAX && add_arg(req, arg.len) && !req->arg_bytes.failed;
 }
 
+/* Points each entry of req->argv at its bytes in req->arg_bytes. That buffer must not grow
+ * afterwards. */
 void request_resolve_args(struct resp_request *req)
 {
     const char *p = (const char *)req->arg_bytes.data;
@@ -409,6 +413,7 @@ void parse_timed_out(struct resp_conn *c)
     (void)protocol_error(c, "timed out waiting for the rest of the request");
 }
 
+/* Frees the connection's partly parsed request and its unparsed input. */
 void parse_free(struct resp_conn *c)
 {
     if (c->in.building != NULL) {

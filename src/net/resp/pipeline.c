@@ -32,6 +32,8 @@ struct resp_request *request_new(struct resp *r)
     return req;
 }
 
+/* Releases a request. Its memory is kept for reuse unless the server has enough spare requests or
+ * is closing. */
 void request_free(struct resp *r, struct resp_request *req)
 {
     if (r->closing || r->spare_count >= SPARE_MAX) {
@@ -55,6 +57,7 @@ void request_free(struct resp *r, struct resp_request *req)
     r->spare_count++;
 }
 
+/* Releases every request in a linked list. */
 void requests_free(struct resp *r, struct resp_request *list)
 {
     while (list != NULL) {
@@ -64,6 +67,7 @@ void requests_free(struct resp *r, struct resp_request *list)
     }
 }
 
+/* Exchanges the arguments of two requests without copying their bytes. */
 void request_swap_args(struct resp_request *a, struct resp_request *b)
 {
     struct resp_request old = *a;
@@ -77,6 +81,7 @@ void request_swap_args(struct resp_request *a, struct resp_request *b)
     b->arg_bytes = old.arg_bytes;
 }
 
+/* Appends a request to the connection's pipeline, and counts it toward the pipeline's limits. */
 void request_append(struct resp_conn *c, struct resp_request *req)
 {
     req->conn = c;

@@ -129,6 +129,7 @@ void resends_record_lost(struct resp_conn *c)
     }
 }
 
+/* Frees the connection's record of writes, which is used to detect resent requests. */
 void resends_free(struct resp_conn *c)
 {
     mem_free(c->resends.writes);

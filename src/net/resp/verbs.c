@@ -14,6 +14,7 @@ void verb_error(struct resp_request *req, const struct error *e)
     resp_complete(req);
 }
 
+/* Completes a request with an error that has a formatted message and a hint. */
 void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;
@@ -25,6 +26,7 @@ void verb_fail(struct resp_request *req, int code, const char *hint, const char 
     verb_error(req, &e);
 }
 
+/* Completes a request with the response +OK. */
 void verb_ok(struct resp_request *req)
 {
     put_simple(resp_output(req), "OK");
@@ -151,6 +153,7 @@ static bool is_command(const struct resp_conn *c, const struct resp_request *req
            registry_find(service_registry(c->server->o.service), req->argv[0]) != NULL;
 }
 
+/* Returns the protocol-level command (such as PING) with this name, ignoring case, or NULL. */
 const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {

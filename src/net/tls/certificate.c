@@ -15,6 +15,7 @@
 
 #define DAY_S (24 * 3600)
 
+/* Frees the certificate, its key and its chain, and zeroes the struct. */
 void certificate_free(struct certificate *c)
 {
     X509_free(c->leaf);
@@ -135,6 +136,8 @@ bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16]
     return ok;
 }
 
+/* Adds the X.509 extension `nid` to `x`. `value` uses OpenSSL's configuration syntax. Returns false
+ * on failure. */
 bool certificate_add_extension(X509 *x, X509 *issuer, int nid, const char *value)
 {
     X509V3_CTX ctx;

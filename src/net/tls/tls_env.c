@@ -129,4 +129,5 @@ void tls_env_init(struct tls *t)
     t->env.ops = &t->ops;
 }
 
+/* Returns an env whose stream functions also handle TLS streams. */
 struct env *tls_env(struct tls *t) { return &t->env; }

@@ -227,6 +227,8 @@ static void encrypt_pending(struct tls_stream *s)
     }
 }
 
+/* Encrypts and sends the bytes of `b`, and takes over its memory. A stream without TLS sends them
+ * unchanged. */
 void tls_stream_write(struct env_stream *stream, struct buf *b)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -252,6 +254,7 @@ void tls_stream_write(struct env_stream *stream, struct buf *b)
     encrypt_pending(s);
 }
 
+/* Returns the number of unsent bytes, including those that are not yet encrypted. */
 size_t tls_stream_queued(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -264,6 +267,7 @@ void tls_stream_push(struct env_stream *stream)
     ops_of(tls_stream_of(stream))->stream_push(tls_stream_of(stream)->inner);
 }
 
+/* Closes the sending side after all queued data. With TLS, it sends close_notify. */
 void tls_stream_finish(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -277,6 +281,7 @@ void tls_stream_finish(struct env_stream *stream)
     }
 }
 
+/* Closes the stream. An intact TLS session is shut down first. */
 void tls_stream_close(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -399,6 +404,8 @@ static void detect_protocol(struct tls_stream *s)
 
 static const struct env_stream_events inner_events;
 
+/* Starts delivering the stream's input to `events`, beginning with any input that is already
+ * buffered. */
 void tls_stream_start(struct env_stream *stream, const struct env_stream_events *events, void *arg)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -414,6 +421,8 @@ void tls_stream_start(struct env_stream *stream, const struct env_stream_events 
     }
 }
 
+/* Pauses or resumes the delivery of input. After resuming, buffered input is delivered from the
+ * event loop. */
 void tls_stream_pause(struct env_stream *stream, bool paused)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -692,6 +701,7 @@ bool tls_streams_init(struct tls *t)
     return true;
 }
 
+/* Frees the timers and the BIO method that all TLS streams share. No stream may be open. */
 void tls_streams_free(struct tls *t)
 {
     ASSERT(t->streams == NULL);

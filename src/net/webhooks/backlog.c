@@ -235,6 +235,7 @@ static void next_job(struct backlog *b, bool sync)
 
 bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index > b->reached; }
 
+/* Returns the last log index that the webhook backlog has processed. */
 uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
 /* Adds one message of the current log entry to the records that wait to be written (the "tail").

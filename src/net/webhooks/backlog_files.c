@@ -33,6 +33,7 @@ static void end_record(struct buf *b, size_t at)
     }
 }
 
+/* Appends the header record of a webhook backlog file. */
 void record_put_head(struct buf *b, const struct backlog_file *f)
 {
     size_t at = begin_record(b, RECORD_HEAD);
@@ -44,6 +45,7 @@ void record_put_head(struct buf *b, const struct backlog_file *f)
     end_record(b, at);
 }
 
+/* Appends one webhook message as a record of a backlog file. */
 void record_put_message(struct buf *b, const struct change_message *m)
 {
     size_t at = begin_record(b, RECORD_MESSAGE);
@@ -114,6 +116,7 @@ size_t record_read(struct span bytes, struct backlog_entry *out)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
+/* Writes the path of the backlog file with the number `id` to `out`. */
 void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES])
 {
     (void)snprintf(out, BACKLOG_PATH_BYTES, "%s/%012" PRIu64, dir, id);

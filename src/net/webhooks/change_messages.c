@@ -27,6 +27,7 @@ static const char *const types[] = {
 #undef X
 };
 
+/* Returns the kind of webhook message that has this name, or -1. */
 int message_kind_parse(struct span word)
 {
     for (int i = 0; i < MESSAGE_KINDS; i++) {
@@ -232,8 +233,8 @@ static void on_change(void *arg, const struct change *c)
 /* ---- Payments and refunds -------------------------------------------------------------------- */
 
 /* Emits a webhook message for the ledger entry `serial` if it is a payment or refund. A backdated
- * payment gets no message, because it did not happen now. Such a payment comes from an import, or
- * from an order that an older version of Usher created. */
+ * payment gets no message, because it did not happen now. A backdated payment comes from an import,
+ * or from an order that an older version of Usher created. */
 static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 {
     struct ledger_entry entry;

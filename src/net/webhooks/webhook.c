@@ -371,6 +371,7 @@ static uint64_t delivered_index(const struct webhook *w)
     return w->window.first != NULL ? w->window.first->index - 1 : backlog_cursor_index(&w->cursor);
 }
 
+/* Fills `out` with the webhook's delivery progress and counters. */
 void webhook_state(const struct webhook *w, struct webhook_state *out)
 {
     uint64_t now = now_of(w), wall = w->o.env->ops->wall_ms(w->o.env), next = UINT64_MAX;
@@ -419,6 +420,7 @@ struct webhook *webhook_new(const struct webhook_options *o)
     return w;
 }
 
+/* Stops the webhook's deliveries and frees it. `w` may be NULL. */
 void webhook_free(struct webhook *w)
 {
     if (w != NULL) {

@@ -311,6 +311,7 @@ void webhooks_stop(struct webhooks *w)
     backlog_tick(w->backlog);
 }
 
+/* Stops and frees all webhooks and their shared backlog. */
 void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->count; i++) {

@@ -61,6 +61,8 @@ void exchange_update_size(struct http_exchange *x)
     set_held_bytes(x, x->in.head.len + x->in.body.len);
 }
 
+/* Releases an exchange (one HTTP request and its response), and cancels the request if it is still
+ * pending. The memory may be kept for reuse. */
 void exchange_free(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -95,6 +97,7 @@ void exchanges_free_spare(struct http *h)
     }
 }
 
+/* Appends an exchange to its connection's pipeline, which determines the order of the responses. */
 void exchange_queue(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
@@ -236,6 +239,7 @@ struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http
     return w;
 }
 
+/* Starts a background job, and counts it among the server's running jobs. */
 void http_work_start(struct http_work *w)
 {
     w->server->jobs_running++;

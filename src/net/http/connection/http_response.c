@@ -151,6 +151,8 @@ static void put_status(struct buf *b, struct http_exchange *x, int status, const
     }
 }
 
+/* Writes a complete HTTP response with the content type `type`, and finishes the exchange. The body
+ * is omitted for a HEAD request. */
 void respond(struct http_exchange *x, int status, const char *type, struct span body)
 {
     struct buf *b = exchange_out(x);
@@ -214,6 +216,7 @@ void respond_chunk(struct http_exchange *x, struct span text)
     }
 }
 
+/* Responds with status 200 and a JSON body. */
 void respond_json(struct http_exchange *x, struct span json)
 {
     respond(x, 200, "application/json", json);
@@ -221,6 +224,7 @@ void respond_json(struct http_exchange *x, struct span json)
 
 /* ---- Caching and content negotiation --------------------------------------------------------- */
 
+/* Adds a weak ETag header that is derived from `hash`, and writes the quoted tag to `tag`. */
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES])
 {
     (void)snprintf(tag, ETAG_BYTES, "\"%016llx\"", (unsigned long long)hash);
@@ -279,6 +283,8 @@ static void put_title(struct buf *b, const char *text)
     json_field_string(b, "title", span_of(title));
 }
 
+/* Appends an error as a JSON "problem details" object. `fields` holds extra JSON members, without
+ * braces. */
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields)
 {
     const char *code = error_wire(e->code);
@@ -300,7 +306,7 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
 }
 
 /* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key.
- * Reusing such a key with different arguments results in status 422. */
+ * Reusing an idempotency key with different arguments results in status 422. */
 int problem_status(const struct error *e, bool has_key)
 {
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);
@@ -325,6 +331,8 @@ void respond_problem(struct http_exchange *x, int status, const struct error *e,
     buf_free(&b);
 }
 
+/* Responds with an error that has a formatted message. If `status` is 0, the HTTP status is derived
+ * from `code`. */
 void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
                    ...)
 {

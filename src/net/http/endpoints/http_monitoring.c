@@ -29,6 +29,7 @@ static void put_reason(struct buf *b, const char *text)
     json_put_string(b, span_of(text));
 }
 
+/* Serves the readiness check. If the node is not ready, the response lists the reasons. */
 void monitoring_ready(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -218,6 +219,7 @@ static void put_clients(struct buf *b, const struct http *h)
     }
 }
 
+/* Serves /metrics in the Prometheus text format. It requires operator access. */
 void monitoring_metrics(struct http_exchange *x)
 {
     const struct http *h = x->conn->server;

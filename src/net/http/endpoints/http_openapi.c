@@ -93,6 +93,7 @@ static const char llms_introduction[] =
     "An error is a JSON object with `code` and `detail`. It may suggest other seats in "
     "`free_nearby` or `possible`.\n\n## Commands\n\n";
 
+/* Serves a plain-text summary of the API for language models, with one line per command. */
 void llms_serve(struct http_exchange *x)
 {
     const struct registry *r = service_registry(x->conn->server->o.service);

@@ -169,6 +169,7 @@ static struct cached_page_file *get_cached_file(struct http *h, int at)
     return f;
 }
 
+/* Frees the cached compressed copies of the web pages' files. */
 void http_page_free(struct http *h)
 {
     for (int i = 0; h->page != NULL && page_files[i].name != NULL; i++) {

@@ -112,6 +112,7 @@ static const struct service_events events = { .role = on_role,
                                               .answered = on_request_completed,
                                               .entry_committed = on_entry_committed };
 
+/* Subscribes the metrics to the service's notifications. */
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }
 
 /* Writes the request counters of one command. Internal error codes that have the same public name

@@ -8,6 +8,7 @@
 #define V4_PREFIX_BYTES 12
 static const uint8_t v4_prefix[V4_PREFIX_BYTES] = { [10] = 0xff, [11] = 0xff };
 
+/* Returns true if the 16-byte address is an IPv4-mapped IPv6 address. */
 bool ip_is_v4(const uint8_t address[16])
 {
     return memcmp(address, v4_prefix, V4_PREFIX_BYTES) == 0;

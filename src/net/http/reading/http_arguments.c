@@ -81,6 +81,8 @@ bool args_from_json(struct http_exchange *x, struct span command, struct span js
     return true;
 }
 
+/* Builds the arguments of `command` from the path segments in `parts` and from the query string.
+ * Returns false if it has responded with an error instead. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count)
 {

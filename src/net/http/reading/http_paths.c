@@ -4,6 +4,8 @@
 
 #include "net/http/connection/http_conn.h"
 
+/* Matches a path against a pattern, in which `*` stands for one segment and `**` for the rest of
+ * the path. Stores the text of each wildcard in `parts`. A wildcard never matches empty text. */
 bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX])
 {
     size_t i = 0, wildcards = 0;

@@ -612,6 +612,7 @@ void http_reader_begin(struct http_reader *r, struct http_request *request)
 
 bool http_reader_idle(const struct http_reader *r) { return r->state == S_START; }
 
+/* Frees the buffers of a request, but not `q` itself. */
 void http_request_free(struct http_request *q)
 {
     buf_free(&q->head);

@@ -2,8 +2,8 @@
  * password, an API key or a local address.
  *
  * Guests can run only the commands whose definitions have a `guest` declaration, and only with the
- * arguments that it lists. Such a command is at the route that it declares. The fixed routes below
- * are for responses that are not simply a command's response. */
+ * arguments that it lists. Each guest command is served at the route in its declaration. The fixed
+ * routes below are for responses that are not simply a command's response. */
 #include "net/http/shop/http_shop.h"
 
 #include <stdio.h>

@@ -103,6 +103,7 @@ static void cache_layout(struct http *h, uint64_t hash, struct buf *compressed)
     buf_init(compressed);
 }
 
+/* Frees the cache of compressed seat map layouts. */
 void shop_layouts_free(struct http *h)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {

@@ -104,6 +104,7 @@ static void submit_route_command(struct http_exchange *x, exchange_result_fn on_
     }
 }
 
+/* Serves a shop route by running the route's read command. */
 void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
@@ -176,6 +177,7 @@ static void on_list_result(struct http_exchange *x, const struct answer *a)
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
+/* Serves the shop's list of events as a JSON array. */
 void shop_events(struct http_exchange *x)
 {
     buf_put_u8(&x->shop->body, '[');
@@ -226,8 +228,10 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     exchange_submit(x, on_prices_result);
 }
 
+/* Serves the shop's description of one event. */
 void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_result); }
 
+/* Opens a guest's stream of seat changes, unless the visitor already has too many open streams. */
 void shop_stream(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -311,6 +315,7 @@ void shop_orders(struct http_exchange *x)
     list_next_guest(x);
 }
 
+/* Serves one order to a guest of the shop. */
 void shop_order(struct http_exchange *x) { submit_route_command(x, on_order_result); }
 
 /* Responds with the QR code for the order in `a`. The code contains the URL of the order's page but
@@ -337,10 +342,12 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
     buf_free(&svg);
 }
 
+/* Serves the shop's route for an order's ticket. */
 void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_result); }
 
 /* ---- The guest's key ------------------------------------------------------------------------ */
 
+/* Responds with the guest's key as JSON, and sets the guest cookie if the request had none. */
 void shop_get_key(struct http_exchange *x)
 {
     struct buf json = BUF_INIT;

@@ -193,6 +193,8 @@ void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
     exchange_submit(x, on_result);
 }
 
+/* Runs the command `order` for an order ID, and passes the result to `on_result`. It raises the
+ * exchange's access level to `client` for that purpose. */
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result)
 {
     arg_list_clear(&x->args);

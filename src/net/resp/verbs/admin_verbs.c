@@ -200,6 +200,7 @@ static void command_docs(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
+/* Implements COMMAND and its subcommands COUNT, LIST, INFO and DOCS. */
 void admin_command(struct resp_conn *c, struct resp_request *req)
 {
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");

@@ -271,6 +271,7 @@ static bool read_hello(struct resp_request *req, struct login *l)
     return true;
 }
 
+/* Implements HELLO, which selects the protocol version and may also log the client in. */
 void auth_hello(struct resp_conn *c, struct resp_request *req)
 {
     struct login l = { .request = req, .hello = true, .resp3 = c->resp3 };

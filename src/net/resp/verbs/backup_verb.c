@@ -103,6 +103,8 @@ void backup_pump(struct resp_conn *c)
     }
 }
 
+/* Cancels the connection's backup, if any. The client gets ERR_CANCELED unless the connection is
+ * closing. */
 void backup_free(struct resp_conn *c)
 {
     struct conn_backup *x = c->backup;

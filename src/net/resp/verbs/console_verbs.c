@@ -182,6 +182,7 @@ void console_session(struct resp_conn *c, struct resp_request *req)
     }
 }
 
+/* Queues a statement for the connection's console session. Fails if there is no session. */
 void console_statement(struct resp_conn *c, struct resp_request *req)
 {
     if (c->session == NULL) {
@@ -192,6 +193,7 @@ void console_statement(struct resp_conn *c, struct resp_request *req)
     console_pump(c);
 }
 
+/* Implements USHER.KILL, which interrupts the connection's running console statement. */
 void console_kill(struct resp_conn *c, struct resp_request *req)
 {
     if (c->task != NULL) {
@@ -202,6 +204,7 @@ void console_kill(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
+/* Responds with the JSON data from which the console builds its prompt. */
 void console_prompt(struct resp_conn *c, struct resp_request *req)
 {
     struct buf json = BUF_INIT;

@@ -53,6 +53,7 @@ void multi_begin(struct resp_conn *c, struct resp_request *req)
     verb_ok(req);
 }
 
+/* Implements DISCARD, which drops the commands that were queued since MULTI. */
 void multi_discard(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
@@ -63,6 +64,8 @@ void multi_discard(struct resp_conn *c, struct resp_request *req)
     verb_ok(req);
 }
 
+/* Implements EXEC, which runs the commands that were queued since MULTI, unless one of them could
+ * not be queued. */
 void multi_exec(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
@@ -222,6 +225,7 @@ static bool add_guard(struct resp_conn *c, struct span event)
     return true;
 }
 
+/* Implements WATCH for keys of the form event:ID. */
 void multi_watch(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
@@ -256,6 +260,7 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
     submit(c, req, &encoded, on_watched);
 }
 
+/* Implements UNWATCH, which forgets all watched events. */
 void multi_unwatch(struct resp_conn *c, struct resp_request *req)
 {
     unwatch(c);

@@ -299,6 +299,7 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
     push_resume(c);
 }
 
+/* Implements UNSUBSCRIBE. Without arguments, it ends all of the connection's subscriptions. */
 void push_unsubscribe(struct resp_conn *c, struct resp_request *req)
 {
     if (req->argc == 1) {

@@ -192,6 +192,7 @@ void sentinel_sweep(struct resp *r)
     r->others_up = up;
 }
 
+/* Implements ROLE. Every node reports "master", with its commit index as the replication offset. */
 void sentinel_role(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
