@@ -69,6 +69,7 @@ struct usher_node {
     char error[USHER_ERROR_BYTES];
 };
 
+/* Returns the version of the library as a static string. */
 const char *usher_version(void) { return USHER_VERSION; }
 
 static void lock_calls(struct usher_node *u) { (void)pthread_mutex_lock(&u->lock); }
@@ -108,6 +109,8 @@ static void tap_event(void *arg, const char *hook, struct span json)
     mem_free(text);
 }
 
+/* Registers a callback for a hook. Returns -1 if the hook is unknown or the node has already been
+ * started. */
 int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *arg)
 {
     const char *const *name = hooks;
@@ -231,6 +234,8 @@ static int submit_call(struct usher_node *u, struct queued_call *w, usher_answer
     return runs ? 0 : -1;
 }
 
+/* Submits a command, given as `count` words, whose response goes to `callback`. Returns -1 if the
+ * command cannot be submitted. */
 int usher_call(struct usher_node *u, size_t count, const char *const *words, usher_answer callback,
                void *arg)
 {
@@ -262,6 +267,7 @@ static void wait_briefly(struct usher_node *u)
     (void)usher_turn(u);
 }
 
+/* Blocks until a linearizable read succeeds on this node, or until `timeout_ms` has passed. */
 int usher_ready(struct usher_node *u, int timeout_ms)
 {
     static const char *const words[] = { "events", "--linearizable" };
@@ -313,6 +319,8 @@ static bool choose_dir(struct usher_node *u, const char *data, const char *addre
     return n >= 0 && (size_t)n < sizeof u->dir;
 }
 
+/* Loads the profile and creates a node without starting it. On failure, it returns NULL and writes
+ * a message to `error`. */
 struct usher_node *usher_new(const struct usher_options *o, char *error, size_t error_size)
 {
     struct error e = { 0 };
@@ -405,6 +413,8 @@ static int start_thread(struct usher_node *u)
     return rc;
 }
 
+/* Starts the node. On failure, it returns -1, writes a message to `error` and frees `u`, unless the
+ * error is that the node was already started. */
 int usher_start(struct usher_node *u, char *error, size_t error_size)
 {
     struct error e = { 0 };
@@ -431,16 +441,22 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     return 0;
 }
 
+/* Returns the file descriptor that the host program polls in mode USHER_CALLER, and otherwise
+ * -1. */
 int usher_fd(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_fd(node_loop(u->node)) : -1;
 }
 
+/* Returns how long the host program may poll before it must call usher_turn() in mode
+ * USHER_CALLER. */
 int usher_timeout_ms(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_timeout(node_loop(u->node)) : 0;
 }
 
+/* Runs one iteration of the event loop without blocking, in mode USHER_CALLER. Returns 1 while the
+ * node is running, and otherwise 0. */
 int usher_turn(struct usher_node *u)
 {
     if (u->mode != USHER_CALLER || u->node == NULL) {
@@ -454,6 +470,7 @@ int usher_turn(struct usher_node *u)
     return 1;
 }
 
+/* Returns nonzero if the node has been started and has not finished stopping. */
 int usher_running(struct usher_node *u)
 {
     lock_calls(u);
@@ -462,8 +479,10 @@ int usher_running(struct usher_node *u)
     return runs;
 }
 
+/* Returns the message of the error that stopped the node, if any. The node owns the string. */
 const char *usher_error(struct usher_node *u) { return u->error; }
 
+/* Stops the node, waits for it to finish, and frees `u`, which may be NULL. */
 void usher_stop(struct usher_node *u)
 {
     if (u == NULL) {

@@ -660,7 +660,11 @@ int node_run(struct node *n, struct error *e)
 }
 
 struct uv_loop_s *node_loop(struct node *n) { return &n->loop; }
+
+/* Returns the service that executes the node's requests. */
 struct service *node_service(struct node *n) { return n->service; }
+
+/* Starts shutting the node down, without waiting for it to finish. */
 void node_stop(struct node *n) { begin_stop(n); }
 bool node_ended(const struct node *n) { return n->ended; }
 

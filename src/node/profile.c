@@ -132,6 +132,7 @@ static void free_strings(char **all)
     mem_free(all);
 }
 
+/* Frees the string lists of the profile's web settings. */
 void profile_web_free(struct profile_web *web)
 {
     free_strings(web->names);
