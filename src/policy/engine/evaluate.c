@@ -163,6 +163,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     engine_end(p);
 }
 
+/* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a)
 {
     buf_free(&a->fields);

@@ -397,6 +397,7 @@ void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)
     p->sb.busy_arg = arg;
 }
 
+/* Closes the policy VM and frees the policy engine. `p` may be NULL. */
 void policy_free(struct policy *p)
 {
     if (p == NULL) {

@@ -164,6 +164,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     }
 }
 
+/* Clears the engine's pointers to the store, call, user and response after a request has run. */
 void engine_end(struct policy *p)
 {
     p->store = NULL;

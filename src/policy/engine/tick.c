@@ -145,6 +145,8 @@ static bool may_serve_waiting(const struct store *s, const struct event *ev)
     return !store_kv(s, span_make(key, sizeof(WAIT_PREFIX) + ev->id.len), &round);
 }
 
+/* Runs the policy's periodic work and then serves waiting lists. `begin` is true for a new tick and
+ * false to continue one. Returns true when the tick is complete. */
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
                  policy_transaction_cb *cb, void *arg)
 {

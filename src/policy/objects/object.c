@@ -20,6 +20,7 @@
 static const char *const kind_names[OBJECT_KINDS] = { "tx",   "event", "row",   "seat",
                                                       "area", "place", "order", "json" };
 
+/* Returns the name of a kind of Lua object (an OBJECT_ constant). */
 const char *object_kind_name(int kind) { return kind_names[kind]; }
 
 /* ---- Creating objects ------------------------------------------------------------------------ */
@@ -78,21 +79,25 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     lua_remove(L, -2);
 }
 
+/* Pushes the Lua object for an event. [-0, +1] */
 void object_push_event(lua_State *L, const struct event *ev)
 {
     push_interned(L, OBJECT_EVENT, ev->number, 0);
 }
 
+/* Pushes the Lua object for a row of seats, given the event's and the row's numbers. [-0, +1] */
 void object_push_row(lua_State *L, uint32_t event, uint32_t row)
 {
     push_interned(L, OBJECT_ROW, event, row);
 }
 
+/* Pushes the Lua object for a seat, given the event's and the seat's numbers. [-0, +1] */
 void object_push_seat(lua_State *L, uint32_t event, uint32_t seat)
 {
     push_interned(L, OBJECT_SEAT, event, seat);
 }
 
+/* Pushes the Lua object for a standing area, given the event's and the area's numbers. [-0, +1] */
 void object_push_area(lua_State *L, uint32_t event, uint32_t area)
 {
     push_interned(L, OBJECT_AREA, event, area);
@@ -215,6 +220,8 @@ const struct event *vm_find_event(lua_State *L, struct span id)
     return ev != NULL && vm_may_see_event(L, ev) ? ev : NULL;
 }
 
+/* Returns the event for the ID or event object at stack index `index`. Rejects the request if the
+ * event does not exist. */
 const struct event *vm_check_event(lua_State *L, int index)
 {
     if (lua_type(L, index) == LUA_TSTRING) {
@@ -228,6 +235,7 @@ const struct event *vm_check_event(lua_State *L, int index)
     return object_event(L, index);
 }
 
+/* Returns the order with this ID. Rejects the request if the order does not exist. */
 const struct order *vm_order(lua_State *L, struct span id)
 {
     const struct order *order = store_order(vm_store(L), id);
@@ -237,6 +245,8 @@ const struct order *vm_order(lua_State *L, struct span id)
     return order;
 }
 
+/* Returns the order for the ID or order object at stack index `index`. Rejects the request if the
+ * order does not exist. */
 const struct order *object_order(lua_State *L, int index)
 {
     if (lua_type(L, index) == LUA_TSTRING) {

@@ -77,6 +77,7 @@ bool event_field(lua_State *L, const struct object *o, int field)
     }
 }
 
+/* Pushes a field of the Lua object for a row of seats. Returns false if rows lack that field. */
 bool row_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -102,6 +103,7 @@ int row_index(lua_State *L)
     return 1;
 }
 
+/* Pushes a field of the Lua object for a standing area. Returns false if areas lack that field. */
 bool area_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);

@@ -53,6 +53,7 @@ static bool layout_field(lua_State *L, const struct event *ev, uint32_t number, 
     }
 }
 
+/* Pushes a field of the Lua object for a seat. Returns false if seats lack that field. */
 bool seat_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);

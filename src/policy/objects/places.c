@@ -20,6 +20,7 @@ struct span place_label(const struct event *ev, uint32_t number)
                                : chart_label(ev->chart, number);
 }
 
+/* Returns the category of a seat or, if `number` has the bit PLACE_AREA, of a standing area. */
 uint32_t place_category(const struct event *ev, uint32_t number)
 {
     return number & PLACE_AREA ? chart_area(ev->chart, number & ~PLACE_AREA).category
@@ -409,6 +410,8 @@ struct places *places_read(lua_State *L, int index, const struct event *ev)
     return places_read_into(L, index, ev, NULL);
 }
 
+/* Reads the seat or the list of seats at stack index `index` into a struct places. Rejects the
+ * request if the list is empty. */
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage)
 {
@@ -467,6 +470,8 @@ static struct span ticket_json(enum order_field tag, struct span value, uint32_t
     return encoded.len > 0 && order_row_next(tag, &encoded, &row) ? row.text[0] : SPAN_EMPTY;
 }
 
+/* Pushes a list with one ticket object for each seat or standing area entry of an order. [-0,
+ * +1] */
 void places_push_order(lua_State *L, const struct order *o)
 {
     struct store *s = vm_store(L);

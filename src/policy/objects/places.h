@@ -13,7 +13,7 @@ struct places {
     bool typed; /* At least one place has a ticket type. */
     struct place *place;
     struct span *type; /* Each place's ticket type. The userdata keeps the strings alive. */
-    /* Each place's JSON data, kept alive likewise, or NULL if no place has any. */
+    /* Each place's JSON data, or NULL if no place has any. The userdata keeps the strings alive. */
     struct span *data;
 };
 static inline struct span place_data(const struct places *p, uint32_t i)

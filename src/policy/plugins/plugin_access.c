@@ -7,6 +7,8 @@
 #include "base/json_read.h"
 #include "policy/plugins/plugin_store.h"
 
+/* Returns true if the user represents a plugin, which requires both the name prefix and the
+ * role. */
 bool user_is_plugin(const struct policy_user *user)
 {
     size_t n = strlen(PLUGIN_USER_PREFIX);

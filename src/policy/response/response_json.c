@@ -328,6 +328,7 @@ void render_order_as_of(struct buf *out, struct store *s, const struct order *o,
     }
 }
 
+/* Appends an order as a complete JSON object. */
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     render_order_unclosed(out, s, o, index);
@@ -382,6 +383,7 @@ static void put_event_time(struct buf *out, const struct event *ev, const char *
     }
 }
 
+/* Appends an event as a JSON object, including its seat counts. */
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index)
 {

@@ -122,8 +122,8 @@ static bool contains_ruleset(const struct ruleset *const *list, size_t n, const 
 }
 
 /* Stores in `out` the distinct rulesets of the order's events that define `hook`, and returns their
- * number. Older releases allowed an event to use a ruleset that the policy lacks. Such a ruleset is
- * skipped, so that the event's orders can still be released, cancelled or expired. */
+ * number. Older releases allowed an event to use a ruleset that the policy lacks. A missing ruleset
+ * is skipped, so that the event's orders can still be released, cancelled or expired. */
 static size_t collect_rulesets(const struct policy *p, const struct store *s, enum hook hook,
                                const struct order *o, const struct ruleset *out[ORDER_HOOKS_MAX])
 {

@@ -359,6 +359,7 @@ static void add_ticket_types(const struct search *s)
     }
 }
 
+/* Implements the search behind tx:best, which finds the best available block of seats. */
 int tx_best(lua_State *L)
 {
     struct search s;

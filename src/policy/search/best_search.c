@@ -87,8 +87,8 @@ static bool is_open(const void *arg, uint32_t seat)
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
 }
 
-/* Selects blocks by the single free seats that they leave. SINGLES_ANYWHERE requires such a seat,
- * and SINGLES_EITHER accepts every block. */
+/* Selects blocks by the single free seats that they leave. SINGLES_ANYWHERE requires a block to
+ * leave a single seat, and SINGLES_EITHER accepts every block. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
 /* Returns whether the block [a, b) matches the tier's filter for single seats. */

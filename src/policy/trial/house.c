@@ -730,6 +730,7 @@ void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
     lua_pop(L, 1);
 }
 
+/* Opens the native Lua module with which policy tests create their own stores and policy VMs. */
 int luaopen_usher_house(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "vm", core_vm },

@@ -144,6 +144,7 @@ void outcome_set_rejection(struct outcome *out, int code, const char *message, s
     (void)memcpy(out->message, message, sizeof out->message);
 }
 
+/* Frees the reader's buffers, but not the struct itself. */
 void outcome_reader_free(struct outcome_reader *o)
 {
     buf_free(&o->scratch);

@@ -201,4 +201,5 @@ void report_put(struct report *r, struct buf *b)
     buf_put_str(b, "]}");
 }
 
+/* Frees the examples of a rehearsal report, but not the struct itself. */
 void report_free(struct report *r) { buf_free(&r->examples); }

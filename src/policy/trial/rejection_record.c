@@ -6,6 +6,7 @@
 
 #define HEAD_BYTES 12
 
+/* Appends the record of a rejected request, preceded by its length and checksum. */
 void rejection_record_put(struct buf *out, const struct rejection_record *r)
 {
     size_t at = out->len;

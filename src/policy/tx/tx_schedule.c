@@ -121,6 +121,7 @@ static struct schedule_query read_query(lua_State *L)
     return q;
 }
 
+/* Returns to Lua a list of the events that match a query, sorted by start time. */
 int tx_events_by_start(lua_State *L)
 {
     object_check_tx(L);

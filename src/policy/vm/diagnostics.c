@@ -54,6 +54,7 @@ void diagnostics_end(struct policy *p)
     d->in_response = d->is_sample = p->sb.counts_exactly = false;
 }
 
+/* Frees the buffers for the policy's printed output and its traceback. */
 void diagnostics_free(struct policy *p)
 {
     buf_free(&p->diagnostics.printed);

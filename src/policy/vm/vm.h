@@ -108,7 +108,7 @@ struct job_counters {
 };
 
 /* The most recent split of an order for which the `split` hook was skipped. Releasing only some
- * seats of a hold starts with such a split. */
+ * seats of a hold starts with a split that skips the hook. */
 struct unhooked_split {
     uint64_t epoch; /* Epoch of the call that made the split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];

@@ -45,6 +45,7 @@ void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
     }
 }
 
+/* Pushes a span as a Lua string. [-0, +1] */
 void vm_push_span(lua_State *L, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
@@ -57,6 +58,8 @@ struct span vm_to_span(lua_State *L, int index)
     return span_make(s, len);
 }
 
+/* Returns the string at stack index `index`. For another type, it raises an error that calls the
+ * value `what`. */
 struct span vm_check_span(lua_State *L, int index, const char *what)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
@@ -65,6 +68,7 @@ struct span vm_check_span(lua_State *L, int index, const char *what)
     return vm_to_span(L, index);
 }
 
+/* Raises an error unless the value at `index` has the Lua type `type`. `what` names the value. */
 void vm_check_type(lua_State *L, int index, int type, const char *what)
 {
     if (lua_type(L, index) != type) {
@@ -73,6 +77,8 @@ void vm_check_type(lua_State *L, int index, int type, const char *what)
     }
 }
 
+/* Returns the integer at stack index `index`. For anything else, it raises an error that calls the
+ * value `what`. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
 {
     int exact = 0;
@@ -148,6 +154,7 @@ static void push_rejection(lua_State *L, const struct error *e)
     }
 }
 
+/* Rejects the request by raising `e` as a Lua error. It does not return. */
 int vm_reject(lua_State *L, const struct error *e)
 {
     push_rejection(L, e);
@@ -162,6 +169,7 @@ int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
     return lua_error(L);
 }
 
+/* Rejects the request with an error code and a formatted message. It does not return. */
 int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
 {
     struct error e;

@@ -283,6 +283,8 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
 
 /* ---- Command definitions --------------------------------------------------------------------- */
 
+/* Converts the policy's Lua command declarations to C definitions in `out`. `commands` is the
+ * registry reference of their table. Raises a Lua error for an invalid declaration. */
 void load_defs(lua_State *L, int commands, struct load_defs *out)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, commands);
@@ -314,12 +316,15 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
 
 void policy_bundle_begin(struct buf *out) { buf_clear(out); }
 
+/* Appends a file's name and text to a bundle, which is the encoded list of a policy's files. */
 void policy_bundle_add(struct buf *out, struct span name, struct span text)
 {
     buf_put_span(out, name);
     buf_put_span(out, text);
 }
 
+/* Reads the next file of a policy bundle. Returns 0, or -1 at the end or if the bundle is
+ * malformed. */
 int policy_bundle_next(struct reader *r, struct span *name, struct span *text)
 {
     if (r->failed || reader_left(r) == 0) {

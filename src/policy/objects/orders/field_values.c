@@ -5,7 +5,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes one column of a row, or nil if it is absent. [-0, +1] */
+/* Pushes one column of an order field's record, or nil if it is absent. [-0, +1] */
 static void push_column(lua_State *L, enum order_column_type type, int64_t number, struct span text)
 {
     if (type == COLUMN_INT || number != 0) {
@@ -19,7 +19,7 @@ static void push_column(lua_State *L, enum order_column_type type, int64_t numbe
     }
 }
 
-/* Decodes and pushes the first row of `*value`, and advances `*value` past it. [-0, +1] */
+/* Decodes and pushes the first record of `*value`, and advances `*value` past it. [-0, +1] */
 static void push_next_row(lua_State *L, enum order_field tag, struct span *value)
 {
     const struct order_column *columns = order_field_def(tag)->columns;
@@ -36,7 +36,7 @@ static void push_next_row(lua_State *L, enum order_field tag, struct span *value
     }
 }
 
-/* Pushes a list with the row of each ticket, or false for a ticket without one. [-0, +1] */
+/* Pushes a list with each ticket's record, or false for a ticket without one. [-0, +1] */
 static void push_ticket_rows(lua_State *L, enum order_field tag, struct span value,
                              uint32_t tickets)
 {

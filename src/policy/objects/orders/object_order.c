@@ -78,6 +78,8 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
+/* Pushes a field of the Lua object for an order. Returns false if orders lack that field. Only `id`
+ * can be read after the order has been dropped from the store. */
 bool order_field(lua_State *L, const struct object *o, int field)
 {
     struct store *s = vm_store(L);

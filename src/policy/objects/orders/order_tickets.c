@@ -34,8 +34,8 @@ static bool tickets_id_admits(const struct store *s, const struct order *o)
     return state.number[TICKET_STATE_ID_ADMITS] != 0;
 }
 
-/* Decodes one ticket's stored row and appends the ticket to `all`. If the row does not say which
- * order issued the ticket, the ticket gets this order's ID and next serial number. */
+/* Decodes one ticket's stored record and appends the ticket to `all`. If the record does not say
+ * which order issued the ticket, the ticket gets this order's ID and next serial number. */
 static void read_ticket(const struct order *o, struct span encoded, struct tickets *all)
 {
     struct ticket *ticket = &all->ticket[all->count++];

@@ -124,6 +124,8 @@ bool note_push_emulated(lua_State *L, struct span key)
     return true;
 }
 
+/* Handles a write to the key of an order's legacy JSON note. If that order uses typed fields, it
+ * stores the JSON as fields and returns true. Otherwise it does nothing and returns false. */
 bool note_set_emulated(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);

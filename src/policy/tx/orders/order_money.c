@@ -99,6 +99,8 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
     }
 }
 
+/* Records a booked order in the ledger: as a payment of its balance, or as a sale if the booking is
+ * unpaid or nothing is due. Bookings by guests count as unpaid. */
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     struct store *s = vm_store(L);

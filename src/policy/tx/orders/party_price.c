@@ -39,7 +39,7 @@ int64_t price_adjustment(lua_State *L, const struct order *o)
 }
 
 /* Returns the event's ruleset, or NULL if the active policy lacks it. Older releases could deploy
- * such a policy, and releasing seats must still work. */
+ * a policy without an event's ruleset, and releasing seats must still work. */
 static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
 {
     const struct event *ev = store_event_number(vm_store(L), event);

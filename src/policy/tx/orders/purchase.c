@@ -20,6 +20,8 @@ void purchase_save_booking_time(lua_State *L, struct span id)
     }
 }
 
+/* Returns what a refund is computed from: the order's booking time, the non-refundable part of
+ * its price, and its ledger account. */
 struct refundable purchase_value(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);

@@ -24,8 +24,8 @@ static struct span replace_with_scratch(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Reads the value on top of the stack into column `i` of `row`. If the column is text or JSON,
- * `row` points into a string that is left on the stack. [-1, +1] */
+/* Reads the value on top of the stack into column `i` of the order field record `row`. If the
+ * column is text or JSON, `row` points into a string that is left on the stack. [-1, +1] */
 static void read_column(lua_State *L, const struct order_column *column, struct order_row *row,
                         unsigned i)
 {
@@ -57,8 +57,8 @@ static void check_column_names(lua_State *L, int index, const struct order_field
     }
 }
 
-/* Encodes the Lua value on top of the stack as one row of the order field `tag`. Replaces the value
- * with the encoded string, and returns that string. [-1, +1] */
+/* Encodes the Lua value on top of the stack as one record of the order field `tag`. Replaces the
+ * value with the encoded string, and returns that string. [-1, +1] */
 static struct span encode_row(lua_State *L, enum order_field tag)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -118,7 +118,7 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
     }
     size_t count = per_ticket ? tickets : lua_rawlen(L, index);
     struct span *rows = lua_newuserdatauv(L, count * sizeof *rows, 0);
-    lua_newtable(L); /* Keeps the encoded rows alive. */
+    lua_newtable(L); /* Keeps the encoded records alive. */
     for (size_t i = 0; i < count; i++) {
         lua_rawgeti(L, index, (lua_Integer)i + 1);
         rows[i] = per_ticket && is_nothing(L, -1) ? SPAN_EMPTY : encode_row(L, tag);

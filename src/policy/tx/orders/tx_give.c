@@ -73,4 +73,6 @@ static int do_give(lua_State *L)
     return 1;
 }
 
+/* Implements tx:give, which transfers an order to another customer. An error undoes all its
+ * effects. */
 int tx_give(lua_State *L) { return hooks_atomic(L, do_give); }
