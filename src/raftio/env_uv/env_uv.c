@@ -233,6 +233,7 @@ static void free_memory(struct env_uv *u)
     }
 }
 
+/* Creates the production env, which provides timers, files, sockets and jobs on a libuv loop. */
 int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
 {
     struct env_uv *u = mem_zalloc(sizeof *u);

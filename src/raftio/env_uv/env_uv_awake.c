@@ -38,6 +38,7 @@ void env_uv_awake_open(struct env_uv *u)
     uv_unref((uv_handle_t *)&u->awake.idle);
 }
 
+/* Closes the idle handle that keeps the event loop from sleeping. */
 void env_uv_awake_close(struct env_uv *u)
 {
     /* Prevents the current iteration from restarting the closed idle handle. */

@@ -105,6 +105,8 @@ uint64_t env_uv_background_burst_ns(uint64_t load_permille)
 {
     return interpolate(400000, 100000, load_permille);
 }
+
+/* Returns how long background work pauses at a given load: between 0.4 and 1.6 ms. */
 uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
 {
     return interpolate(400000, 1600000, load_permille);

@@ -151,6 +151,8 @@ static bool thread_ready(struct env_uv *u)
     return u->thread_state == THREAD_RUNNING && !u->thread_busy;
 }
 
+/* Sets up the handle through which the worker thread wakes the event loop. Returns a libuv
+ * status. */
 int env_uv_jobs_open(struct env_uv *u)
 {
     atomic_init(&u->todo, NULL);
@@ -164,6 +166,7 @@ int env_uv_jobs_open(struct env_uv *u)
     return rc;
 }
 
+/* Stops and joins the worker thread, if it was started. No job may be pending. */
 void env_uv_jobs_close(struct env_uv *u)
 {
     ASSERT(u->jobs_pending == 0);
@@ -177,6 +180,7 @@ void env_uv_jobs_close(struct env_uv *u)
 
 /* ---- The job queue ---- */
 
+/* Queues a background job, which env_uv_jobs_start() starts later. */
 void env_uv_job(struct env *env, struct env_job *job)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -188,6 +192,8 @@ void env_uv_job(struct env *env, struct env_job *job)
     u->jobs_pending++;
 }
 
+/* Runs an urgent job on the dedicated thread if that thread is available, and any other job in the
+ * thread pool. */
 void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
 {
     if (job->urgent && thread_ready(u)) {
@@ -200,6 +206,8 @@ void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
     }
 }
 
+/* Starts all queued jobs. A write job uses asynchronous I/O if possible, and a worker thread
+ * otherwise. */
 void env_uv_jobs_start(struct env_uv *u)
 {
     while (u->jobs.first != NULL) {

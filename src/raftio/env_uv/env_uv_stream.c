@@ -49,6 +49,8 @@ static void cancel_read(struct env_stream *s)
     buf_free(&s->buffered);
 }
 
+/* Pauses or resumes the delivery of input. After resuming, buffered input is delivered from the
+ * event loop. */
 void env_uv_stream_pause(struct env_stream *s, bool paused)
 {
     s->paused = paused;
@@ -216,6 +218,7 @@ static void cancel_send(struct env_stream *s)
     drop_sent_bytes(s, s->queued);
 }
 
+/* Queues the bytes of `b` for sending and takes over its memory. A closing stream discards them. */
 void env_uv_stream_write(struct env_stream *s, struct buf *b)
 {
     if (b->len == 0 || s->closing || s->finishing) {
@@ -230,6 +233,7 @@ void env_uv_stream_write(struct env_stream *s, struct buf *b)
     schedule_send(s);
 }
 
+/* Returns the number of bytes that are queued but not yet sent. */
 size_t env_uv_stream_queued(struct env_stream *s) { return s->queued; }
 
 /* ---- Sending (these functions run no callbacks) ---- */
@@ -277,6 +281,7 @@ static void shutdown_if_drained(struct env_stream *s)
     }
 }
 
+/* Shuts down the sending side once all queued data has been sent. */
 void env_uv_stream_finish(struct env_stream *s)
 {
     if (!s->closing && !s->finishing) {
@@ -421,6 +426,7 @@ static void update_poll(struct env_stream *s)
     }
 }
 
+/* Starts reading from the stream and reporting to the callbacks in `events`. */
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg)
 {
     ASSERT(!s->started && !s->closing);
@@ -452,6 +458,7 @@ void env_uv_stream_close_with(struct env_stream *s, int status)
     (void)close(s->fd);
 }
 
+/* Tries once to send the queued data, and then closes the stream. */
 void env_uv_stream_close(struct env_stream *s)
 {
     env_uv_stream_push(s);

@@ -182,6 +182,7 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
     return true;
 }
 
+/* Releases the kernel's asynchronous I/O context, if one was set up. No write may be pending. */
 void env_uv_write_close(struct env_uv *u)
 {
     ASSERT(u->writes_pending == 0);

@@ -22,6 +22,8 @@ struct socket_ring {
     struct io_uring uring;
 };
 
+/* Allocates the state for batching socket calls with io_uring, which USHER_IO_URING=0 disables.
+ * Returns NULL if memory runs out. */
 struct socket_ring *socket_ring_new(void)
 {
     struct socket_ring *r = mem_zalloc(sizeof *r);
@@ -40,6 +42,7 @@ static void close_ring(struct socket_ring *r)
     r->state = RING_NONE;
 }
 
+/* Closes the io_uring instance, if any, and frees `r`, which may be NULL. */
 void socket_ring_free(struct socket_ring *r)
 {
     if (r != NULL) {

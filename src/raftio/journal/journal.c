@@ -11,7 +11,8 @@
  * contains a vote, because it would block the loop or needs more than one write.
  *
  * A batch that needs the next segment waits until journal_background.c has created it. Votes
- * overtake such a batch, because they need no new space and no leader can be elected without them.
+ * overtake a waiting batch, because they need no new space and no leader can be elected without
+ * them.
  *
  * Any write or fsync error is fatal and is never retried. The fatal callback is called once, and
  * all queued and later callbacks receive the error, in order.
@@ -438,6 +439,7 @@ static void check_vote(const struct journal *j, uint64_t term, uint64_t vote)
     ASSERT(term > j->term || (term == j->term && (j->vote == 0 || j->vote == vote)));
 }
 
+/* Queues a write of the Raft term and vote. `cb` is called when the write has finished. */
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg)
 {
     check_vote(j, term, vote);
@@ -446,6 +448,7 @@ void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_c
     op->vote = j->vote = vote;
 }
 
+/* Writes the Raft term and vote synchronously. No other write may be running or queued. */
 int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e)
 {
     ASSERT(!j->write.running && j->waiting.first == NULL);

@@ -96,8 +96,8 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg);
 
 typedef void (*journal_cb)(void *arg, int status);
 
-/* Stores the node's identity durably. journal_set_vote() and journal_set_vote_now() do the same for
- * the Raft term and vote. journal_set_vote() is asynchronous and calls cb when the vote is durable.
+/* Stores the node's identity durably. journal_set_vote() and journal_set_vote_now() store the Raft
+ * term and vote. journal_set_vote() is asynchronous and calls cb when the vote is durable.
  * The other two functions block and are meant for startup. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e);
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg);

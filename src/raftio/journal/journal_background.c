@@ -231,4 +231,5 @@ void journal_start_tick(struct journal *j)
     j->env->ops->job(j->env, &j->tick.job);
 }
 
+/* Starts the journal's periodic background work. `arg` is the journal. */
 void journal_on_timer(void *arg) { journal_start_tick(arg); }

@@ -43,6 +43,7 @@ static uint64_t get64(const uint8_t *p)
     return (uint64_t)get32(p) | (uint64_t)get32(p + 4) << 32;
 }
 
+/* Returns true if all `len` bytes are zero. */
 bool bytes_are_zero(const uint8_t *p, size_t len)
 {
     /* Comparing the range with itself, shifted by one byte, checks it at the speed of memcmp(). */
@@ -85,6 +86,7 @@ static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
 
 /* ---- Segments ---- */
 
+/* Encodes the header of a log segment file. */
 void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h)
 {
@@ -95,6 +97,7 @@ void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
     frame_end(out, SEGMENT_HEADER_BYTES);
 }
 
+/* Decodes the header of a log segment file. Returns FORMAT_FOREIGN if another node wrote it. */
 enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t node_id,
                                          struct segment_header *out)
 {
@@ -165,6 +168,7 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
 
 /* ---- Slots ---- */
 
+/* Encodes a slot, which is the small fixed-size record in a vote file or in the file `mark`. */
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s)
 {
@@ -176,6 +180,8 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
     frame_end(out, SLOT_BYTES);
 }
 
+/* Decodes the record of a vote file or of the file `mark`. Returns FORMAT_FOREIGN if another node
+ * wrote it. */
 enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind, uint64_t node_id,
                                struct file_slot *out)
 {
@@ -189,6 +195,7 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
 
 /* ---- Identity ---- */
 
+/* Encodes the identity file: the node ID, the cluster ID and the node's address. */
 void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity *id)
 {
     frame_begin(out, IDENTITY_BYTES, identity_magic);
@@ -198,6 +205,7 @@ void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity 
     frame_end(out, IDENTITY_BYTES);
 }
 
+/* Decodes the identity file. A blank file counts as damaged. */
 enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_identity *out)
 {
     enum format_status s = frame_check(p, len, IDENTITY_BYTES, identity_magic);
@@ -210,6 +218,7 @@ enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_
 
 /* ---- Snapshots ---- */
 
+/* Appends a snapshot file's header, followed by the h->meta_len bytes of `meta`. */
 void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, const void *meta)
 {
     uint8_t p[SNAPSHOT_HEADER_BYTES];
@@ -235,6 +244,7 @@ enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct s
     return s == FORMAT_BLANK ? FORMAT_BAD : s;
 }
 
+/* Returns true if the snapshot's metadata matches the checksum in its header. */
 bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t *meta, size_t len)
 {
     return get64(header + 32) == hash64(meta, len);
@@ -253,6 +263,7 @@ static uint64_t block_sum(const struct snapshot_header *h, uint64_t number, cons
     return hash64_seed(data, len, hash_mix(block_seed(h, number), len));
 }
 
+/* Encodes the header of a snapshot's data block, with the block's length and checksum. */
 void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                            uint64_t number, const void *data, size_t len)
 {
@@ -267,6 +278,7 @@ size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER])
     return get32(p) == BLOCK_MAGIC && len <= SNAPSHOT_BLOCK_MAX ? len : 0;
 }
 
+/* Returns true if a snapshot's data block matches the checksum in its block header `p`. */
 bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                        uint64_t number, const void *data, size_t len)
 {
@@ -280,6 +292,7 @@ static uint64_t trailer_sum(const uint8_t *p, const struct snapshot_header *h)
     return hash64_seed(p, SNAPSHOT_TRAILER_BYTES - 8, block_seed(h, UINT64_MAX));
 }
 
+/* Encodes a snapshot file's trailer, which holds the numbers of bytes and blocks. */
 void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct snapshot_header *h,
                              const struct snapshot_trailer *t)
 {
@@ -289,6 +302,7 @@ void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct s
     put64(out + 24, trailer_sum(out, h));
 }
 
+/* Decodes a snapshot file's trailer. Returns FORMAT_BAD if its size, magic or checksum is wrong. */
 enum format_status snapshot_trailer_decode(const uint8_t *p, size_t len,
                                            const struct snapshot_header *h,
                                            struct snapshot_trailer *out)

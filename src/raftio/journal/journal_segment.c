@@ -41,6 +41,7 @@ char *journal_path(const char *dir, const char *name)
     return path;
 }
 
+/* Returns the path of a log segment, which the caller frees, or NULL if memory runs out. */
 char *journal_segment_path(const char *dir, uint64_t number)
 {
     char name[JOURNAL_NAME_BYTES];
@@ -86,6 +87,7 @@ uint64_t log_space_left(uint64_t capacity, uint64_t offset)
     return capacity > used ? capacity - used : 0;
 }
 
+/* Adds a segment to the writer's list in memory. Returns false if memory runs out. */
 bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index)
 {
     if (w->segments_count == w->segments_cap) {
@@ -278,6 +280,7 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     return 0;
 }
 
+/* Closes the log writer's files and frees its memory. */
 void log_close(struct log_writer *w)
 {
     if (w->file != NULL) {

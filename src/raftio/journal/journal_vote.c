@@ -268,6 +268,7 @@ static void close_file(struct slots *s, struct env_file **f)
     }
 }
 
+/* Closes both vote files and the file `mark`. */
 void slots_close(struct slots *s)
 {
     close_file(s, &s->vote[0]);
@@ -277,6 +278,7 @@ void slots_close(struct slots *s)
 
 /* ---- Identity ---- */
 
+/* Replaces the identity file atomically, by writing, syncing and renaming a temporary file. */
 int identity_write(struct env *env, const char *dir, const struct journal_identity *id,
                    struct error *e)
 {

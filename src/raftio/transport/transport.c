@@ -406,6 +406,7 @@ static void on_tick(void *arg)
 
 /* ---- Public functions ---- */
 
+/* Creates the transport, which manages this node's connections to its peers. */
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e)
 {
@@ -487,6 +488,7 @@ void transport_connect(struct transport *t, const char *address)
     t->env->ops->timer_start(l->retry, 0);
 }
 
+/* Removes the link to the peer at `address`, if there is one. */
 void transport_disconnect(struct transport *t, const char *address)
 {
     struct link *l = link_find(t, address);
@@ -495,6 +497,7 @@ void transport_disconnect(struct transport *t, const char *address)
     }
 }
 
+/* Returns true if a connection to the peer at `address` is established. */
 bool transport_is_up(const struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);

@@ -61,6 +61,7 @@ static const unsigned allowed[] = {
     [CONN_CLOSED] = 0,
 };
 
+/* Returns the name of a connection state. */
 const char *conn_state_name(enum conn_state s)
 {
     static const char *const names[] = {
@@ -71,11 +72,13 @@ const char *conn_state_name(enum conn_state s)
     return names[s];
 }
 
+/* Returns the monotonic time in milliseconds. */
 uint64_t conn_now_ms(const struct peer_conn *c)
 {
     return c->shared->env->ops->mono_ms(c->shared->env);
 }
 
+/* Changes the connection's state and records the time. Asserts that the transition is allowed. */
 void conn_set_state(struct peer_conn *c, enum conn_state to)
 {
     ASSERT((allowed[c->state] & (1u << to)) != 0);
@@ -83,6 +86,7 @@ void conn_set_state(struct peer_conn *c, enum conn_state to)
     c->state_since_ms = conn_now_ms(c);
 }
 
+/* Returns true if the connection is closed or is about to be closed. */
 bool conn_is_closing(const struct peer_conn *c)
 {
     return c->state == CONN_LINGER || c->state == CONN_CLOSED;
@@ -120,6 +124,7 @@ __attribute__((format(printf, 4, 5))) void conn_fail(struct peer_conn *c, enum c
     conn_end(c, fault, false, &e);
 }
 
+/* Fails the connection with ERR_NOMEM. */
 void conn_out_of_memory(struct peer_conn *c)
 {
     conn_fail(c, FAULT_LOST, ERR_NOMEM, "out of memory for the connection");
@@ -138,6 +143,8 @@ void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error 
 
 /* ---- Sending ---- */
 
+/* Sends the bytes of `b` unchanged and takes over its memory. If b->failed is set, it fails the
+ * connection instead. */
 void conn_write(struct peer_conn *c, struct buf *b)
 {
     if (b->failed) {
@@ -149,6 +156,7 @@ void conn_write(struct peer_conn *c, struct buf *b)
     c->shared->env->ops->stream_write(c->stream, b);
 }
 
+/* Fails the connection after an error in libcrypto. */
 void conn_crypto_failed(struct peer_conn *c)
 {
     conn_fail(c, FAULT_LOST, ERR_INTERNAL, "libcrypto failed (out of memory?)");
@@ -198,6 +206,7 @@ bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
     return c->state == CONN_UP;
 }
 
+/* Sends a control frame. If `why` is not NULL, the frame includes that error. */
 void conn_send_control(struct peer_conn *c, enum control_type type, const struct error *why)
 {
     struct buf b = BUF_INIT;

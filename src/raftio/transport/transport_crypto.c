@@ -72,11 +72,13 @@ bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES])
     return crypto_derive(fixed, "cluster secret", &secret, 1, key);
 }
 
+/* Compares two byte strings in constant time, and returns true if they are equal. */
 bool crypto_equal(const void *a, const void *b, size_t len)
 {
     return CRYPTO_memcmp(a, b, len) == 0;
 }
 
+/* Erases a secret from memory in a way that the compiler cannot optimize away. */
 void crypto_wipe(void *p, size_t len) { OPENSSL_cleanse(p, len); }
 
 /* ---- Key agreement (X25519, RFC 7748) ---- */
@@ -127,6 +129,7 @@ struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_c
     return s;
 }
 
+/* Frees a cipher and its OpenSSL context. `s` may be NULL. */
 void frame_cipher_free(struct frame_cipher *s)
 {
     if (s != NULL) {

@@ -54,6 +54,8 @@ bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term)
     return true;
 }
 
+/* Adds a file name to the list of unexpected files in the data directory, unless Usher uses that
+ * name. */
 void inspect_add_other(struct opening *o, const char *name)
 {
     /* The names in docs/internals/storage-formats.md that are not segments, snapshots or .part
@@ -208,6 +210,7 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
     return rc;
 }
 
+/* Frees everything that journal_inspect() allocated, and zeroes `in`. */
 void journal_inspection_free(struct journal_inspection *in)
 {
     if (in->j != NULL) {

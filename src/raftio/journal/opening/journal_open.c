@@ -114,6 +114,8 @@ int opening_list(struct opening *o)
     return rc;
 }
 
+/* Opens the data directory's lock file with `flags` and locks it. Returns ERR_CONFLICT if a running
+ * node holds the lock. */
 int opening_lock(struct opening *o, int flags)
 {
     struct journal *j = o->j;
@@ -374,6 +376,7 @@ int journal_open(struct env *env, const char *dir, const struct journal_options 
     return rc;
 }
 
+/* Frees the log entries that journal_open() loaded into `rec`. */
 void journal_release_recovery(struct journal *j, struct journal_recovery *rec)
 {
     for (size_t i = 0; i < j->recovery_count; i++) {

@@ -26,6 +26,7 @@
 
 /* ---- Header ---- */
 
+/* Encodes the header of a backup file, including its checksum. */
 void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_head *h)
 {
     struct buf b = BUF_INIT;
@@ -106,6 +107,7 @@ void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snap
     }
 }
 
+/* Appends the trailer of a backup file, which has the format of a snapshot's trailer. */
 void backup_put_trailer(struct buf *out, const struct backup_head *h,
                         const struct snapshot_trailer *t)
 {
@@ -128,6 +130,7 @@ struct backup_reader {
     size_t block_len, block_used;
 };
 
+/* Closes the backup file and frees the reader. `r` may be NULL. */
 void backup_close(struct backup_reader *r)
 {
     if (r != NULL) {
@@ -203,6 +206,7 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     return rc;
 }
 
+/* Opens a backup file for reading, validates its header and trailer, and fills `head`. */
 int backup_open(struct env *env, const char *path, struct backup_reader **out,
                 struct backup_head *head, struct error *e)
 {

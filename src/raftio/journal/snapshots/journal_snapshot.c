@@ -296,6 +296,7 @@ static void writer_done(struct env_job *job)
     }
 }
 
+/* Creates a writer for the snapshot at `index` and `term`. Returns NULL if memory runs out. */
 struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint64_t index,
                                                         uint64_t term, struct span meta)
 {

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
+/* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term)
 {
     int end = 0;
@@ -37,6 +38,7 @@ struct journal_snapshot_reader {
     size_t block_len, block_used;
 };
 
+/* Closes the snapshot file and frees the reader. `r` may be NULL. */
 void journal_snapshot_close(struct journal_snapshot_reader *r)
 {
     if (r != NULL) {
@@ -153,6 +155,7 @@ int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t ter
     return rc;
 }
 
+/* Opens the journal's snapshot at `index` and `term` for reading. */
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                           struct error *e)
@@ -200,6 +203,7 @@ static int next_block(struct journal_snapshot_reader *r, struct error *e)
     return 0;
 }
 
+/* Reads the next `len` bytes of a snapshot's data. `*got` is less than `len` only at the end. */
 int journal_snapshot_read(struct journal_snapshot_reader *r, void *out, size_t len, size_t *got,
                           struct error *e)
 {
