@@ -140,6 +140,9 @@ static int keys_step(lua_State *L)
     }
 }
 
+/* Implements pairs() with a deterministic order. Unless the table has a __pairs metamethod, a list
+ * is iterated by index, and any other table through a sorted copy of its keys. The work is charged
+ * to the sandbox's instruction budget. */
 int sandbox_pairs(lua_State *L)
 {
     luaL_checkany(L, 1);

@@ -220,6 +220,7 @@ static bool value_less(lua_State *L)
     return result;
 }
 
+/* Implements table.sort() as a merge sort, so that the result is deterministic. */
 int sandbox_sort(lua_State *L)
 {
     lua_Integer n = check_writable(L, 1);
@@ -242,6 +243,7 @@ int sandbox_sort(lua_State *L)
     return 0;
 }
 
+/* Pushes the sandbox's version of the `table` library. [-0, +1] */
 void sandbox_table_lib(lua_State *L)
 {
     static const luaL_Reg functions[] = {

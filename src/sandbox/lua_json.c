@@ -133,6 +133,7 @@ static size_t put_path(char *out, size_t cap, const struct frame *at)
     return n < cap ? n : cap - 1;
 }
 
+/* Raises a Lua error that names the value that JSON cannot represent and the path to that value. */
 _Noreturn static void raise_unencodable(struct encoder *c, const struct frame *at, const char *what)
 {
     char path[200] = "";
@@ -586,7 +587,7 @@ static bool field_is(lua_State *L, int index, const char *name, const char *text
 }
 
 /* Reads the settings table of a `cjson` instance at `index` into `out`. Returns false if the value
- * is not such a table. */
+ * is not a settings table. */
 static bool read_settings(lua_State *L, int index, struct cjson_settings *out)
 {
     if (!lua_istable(L, index) || !field_is(L, index, "dialect", "cjson")) {

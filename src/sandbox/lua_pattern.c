@@ -33,6 +33,7 @@ static void charge_step(struct pattern *m)
     }
 }
 
+/* Prepares to match a Lua pattern, which ends at `pat_end`, against the text `src`. */
 void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_len,
                   const char *pat_end)
 {

@@ -98,6 +98,8 @@ static void put_scanlines(struct buf *out, const QRcode *code, int side, int sca
     }
 }
 
+/* Appends a PNG image of the QR code for `text`, with `scale` pixels per module. Returns false on
+ * failure. */
 bool qr_png_put(struct buf *out, struct span text, int scale)
 {
     QRcode *code = encode(text);

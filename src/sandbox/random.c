@@ -65,6 +65,7 @@ static void next_block(struct random *r)
     r->used = 0;
 }
 
+/* Initializes the generator from a 128-bit seed. Equal seeds produce equal sequences. */
 void random_init(struct random *r, const uint64_t seed[2])
 {
     memset(r, 0, sizeof(*r));
@@ -75,6 +76,7 @@ void random_init(struct random *r, const uint64_t seed[2])
     r->used = 16;
 }
 
+/* Returns the next 64 pseudorandom bits. */
 uint64_t random_u64(struct random *r)
 {
     if (r->used + 2 > 16) {

@@ -21,6 +21,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
+/* Returns true if the Lua state belongs to a sandbox. */
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
 struct sandbox *sandbox_of(lua_State *L)
@@ -584,6 +585,7 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
     return 0;
 }
 
+/* Closes the sandbox's Lua state and frees its memory pool. Calling it twice is safe. */
 void sandbox_close(struct sandbox *sb)
 {
     if (sb->L != NULL) {

@@ -37,6 +37,7 @@ struct sandbox_pool {
 
 struct sandbox_pool *sandbox_pool_new(void) { return mem_zalloc(sizeof(struct sandbox_pool)); }
 
+/* Frees a sandbox's memory pool and all its chunks. `pool` may be NULL. */
 void sandbox_pool_free(struct sandbox_pool *pool)
 {
     if (pool == NULL) {
