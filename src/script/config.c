@@ -352,6 +352,7 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
     return code;
 }
 
+/* Frees the contents of a loaded configuration and zeroes the struct. */
 void config_free(struct config *c)
 {
     config_fields_free(c);

@@ -58,12 +58,14 @@ static void op_free(struct file_op *op)
     mem_free(op);
 }
 
+/* Frees a queue of file operations, which must be empty. */
 void file_queue_free(struct file_queue *q)
 {
     ASSERT(q->ops.first == NULL);
     mem_free(q);
 }
 
+/* Returns true if no file operation is pending. */
 bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; }
 
 /* ---- On the background thread ------------------------------------------------------- */
@@ -234,6 +236,8 @@ static int append_done(lua_State *L, int status, lua_KContext context)
     return await_true(L, await_end(L));
 }
 
+/* Implements append(name, text), which appends text to an output file. The calling task waits for
+ * the write. */
 int host_append(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

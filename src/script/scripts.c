@@ -103,6 +103,8 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     return 0;
 }
 
+/* Creates the scripting runtime, registers the built-in node commands and loads the profile's
+ * scripts. */
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e)
 {
     struct scripts *s = mem_zalloc(sizeof *s);
@@ -124,6 +126,7 @@ int scripts_new(const struct scripts_options *o, struct scripts **out, struct er
     return 0;
 }
 
+/* Returns the number of script errors so far. */
 uint64_t scripts_errors(const struct scripts *s) { return s->errors; }
 
 void scripts_free(struct scripts *s)

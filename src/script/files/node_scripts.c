@@ -196,6 +196,7 @@ struct script_file *script_files_new(const char *const *paths, size_t *count)
     return files;
 }
 
+/* Frees an array of `count` script files and their paths. */
 void script_files_free(struct script_file *files, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -238,6 +239,8 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     buf_free(&text);
 }
 
+/* Loads the profile's script files at startup. It returns an error only if memory runs out, and not
+ * if a script fails to load. */
 int files_load(struct scripts *s, const char *const *paths, struct error *e)
 {
     s->files = script_files_new(paths, &s->files_count);
@@ -250,6 +253,7 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
     return 0;
 }
 
+/* Frees the list of the profile's script files. */
 void files_free(struct scripts *s) { script_files_free(s->files, s->files_count); }
 
 uint64_t scripts_hash(const struct scripts *s)

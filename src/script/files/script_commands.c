@@ -47,6 +47,7 @@ static bool provides_commands(const struct vm *vm)
     return !vm->retired && !vm->loading && vm->kind != VM_SESSION;
 }
 
+/* Returns the script VM that provides a command, or NULL. */
 struct vm *command_vm(const struct scripts *s, const struct command_def *def)
 {
     for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {

@@ -65,6 +65,7 @@ static enum audience audience_of_event(const struct scripts *s)
     return s->role == ROLE_LEADER ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
 }
 
+/* Installs a copy of `tap`, the callbacks through which C code observes hook events. */
 void scripts_tap(struct scripts *s, const struct script_tap *tap) { s->hooks->tap = *tap; }
 
 /* Returns true if the program that embeds this node listens to `hook`. */
@@ -171,7 +172,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
 }
 
 /* Returns the highest index up to which all where="each" commit handlers have finished. Sets *any
- * to whether such a handler exists. */
+ * to whether any where="each" handler exists. */
 static uint64_t current_cursor(const struct scripts *s, bool *any)
 {
     uint64_t cursor = s->hooks->seen;

@@ -33,6 +33,7 @@ static const char *const hook_names[] = { "commit", "leader",  "member",   "star
 
 /* ---- Event queues ------------------------------------------------------------------------ */
 
+/* Copies a hook's text into a payload with one reference. Returns NULL if memory runs out. */
 struct hook_payload *hook_payload_new(struct span text, uint64_t index)
 {
     struct hook_payload *p = mem_zalloc(sizeof *p + text.len);
@@ -45,6 +46,7 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index)
     return p;
 }
 
+/* Releases a reference, and frees the payload with the last one. `p` may be NULL. */
 void hook_payload_unref(struct hook_payload *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -130,6 +132,7 @@ static struct hook_item *take_item(struct handler *h)
     return it;
 }
 
+/* Returns true if a hook handler is not running and has no queued events. */
 bool handler_idle(const struct handler *h) { return h->working == NULL && h->events.first == NULL; }
 
 /* ---- The handler's coroutine -------------------------------------------------------------- */
@@ -455,6 +458,7 @@ static void on_every(void *arg)
     }
 }
 
+/* Starts a timer for each of the VM's periodic handlers that does not have one yet. */
 void hooks_activate(struct vm *vm)
 {
     struct env *env = vm->scripts->env;
@@ -468,6 +472,7 @@ void hooks_activate(struct vm *vm)
     }
 }
 
+/* Frees the VM's hook handlers, including their timers and their queued calls. */
 void hooks_free_vm(struct vm *vm)
 {
     while (vm->handlers != NULL) {

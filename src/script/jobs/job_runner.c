@@ -455,6 +455,7 @@ static bool put_lateness(void *arg, const struct job_queue *q)
     return true;
 }
 
+/* Appends the metrics of the job queues in the Prometheus text format. */
 void job_runner_metrics(const struct job_runner *r, struct buf *out)
 {
     struct job_metrics m = { cluster_store(r->o.cluster), cluster_time_ms(r), out };

@@ -213,6 +213,7 @@ static int node_log_range(lua_State *L)
     return 2;
 }
 
+/* Adds the functions `entry` and `log_range` to the table on top of the stack. */
 void log_open_lib(lua_State *L)
 {
     lua_pushcfunction(L, node_entry);

@@ -449,6 +449,8 @@ static struct run *run_new(lua_State *L)
     return r;
 }
 
+/* Starts a rehearsal for a Lua caller. A rehearsal replays recorded requests against another
+ * policy. */
 int node_rehearse(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -152,6 +152,7 @@ static int replay_snapshot(lua_State *L)
     return 1;
 }
 
+/* Pushes a table of the functions that read the data for replaying requests. [-0, +1] */
 void node_push_replay(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "window", replay_window },

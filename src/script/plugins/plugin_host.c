@@ -30,6 +30,7 @@
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
 
+/* Frees a plugin instance and its routes. */
 void plugin_instance_free(struct plugin_instance *p)
 {
     for (size_t i = 0; i < p->routes_count; i++) {
@@ -257,6 +258,7 @@ static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span r
 
 /* ---- Following the store --------------------------------------------------------------------- */
 
+/* Returns the plugin host's record for the plugin with this name, or NULL. */
 struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name)
 {
     struct plugin_slot *slot = s->plugins->slots;
@@ -392,6 +394,7 @@ struct plugin_host *plugin_host_new(struct scripts *s, const struct config *prof
     return host;
 }
 
+/* Frees the plugin host, its timer and its records of plugins, if the host was created. */
 void plugin_host_free(struct scripts *s)
 {
     struct plugin_host *host = s->plugins;

@@ -93,6 +93,7 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
     return 0;
 }
 
+/* Returns the declared settings of the script route that is being called. */
 const struct route_terms *route_call_terms(const struct route_call *c) { return &c->route->terms; }
 
 void route_call_count(struct route_call *c, int status) { c->route->responses[status / 100 - 2]++; }

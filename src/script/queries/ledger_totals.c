@@ -59,6 +59,7 @@ void row_table_read(const struct row_table *t, uint32_t at, struct report_row *o
     memcpy(out->sums, row->sums, sizeof out->sums);
 }
 
+/* Frees a table of ledger totals and leaves it empty. */
 void row_table_close(struct row_table *t)
 {
     buf_free(&t->keys);
@@ -208,6 +209,7 @@ uint32_t ledger_committed_count(struct store *s)
     return count;
 }
 
+/* Frees the cached totals of all blocks of ledger entries. */
 void ledger_summaries_close(struct ledger_summaries *all)
 {
     for (uint32_t i = 0; i < all->blocks_count; i++) {

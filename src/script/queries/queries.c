@@ -99,6 +99,7 @@ void queries_tick(struct queries *q)
     }
 }
 
+/* Creates the state for order searches and ledger reports. Returns NULL if memory runs out. */
 struct queries *queries_new(struct scripts *s)
 {
     struct queries *q = mem_zalloc(sizeof *q);
@@ -114,6 +115,7 @@ struct queries *queries_new(struct scripts *s)
     return q;
 }
 
+/* Frees the search index, the cached ledger totals and `q` itself, which may be NULL. */
 void queries_free(struct queries *q)
 {
     if (q != NULL) {

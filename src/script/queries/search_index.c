@@ -33,6 +33,7 @@ static void free_pages(struct search_index *index)
     index->pages_count = 0;
 }
 
+/* Frees the memory of the search index, but not the struct itself. */
 void search_index_close(struct search_index *index)
 {
     free_pages(index);

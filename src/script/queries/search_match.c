@@ -246,6 +246,7 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
            !d->labels.failed && !d->phones.failed && !d->id.failed;
 }
 
+/* Frees the buffers that hold an order's searchable text. */
 void search_document_free(struct search_document *d)
 {
     buf_free(&d->words);
@@ -381,6 +382,7 @@ int search_query_parse(struct search_query *q, struct span text, uint32_t event,
     return 0;
 }
 
+/* Frees the terms of a search query and leaves the query empty. */
 void search_query_free(struct search_query *q)
 {
     for (size_t i = 0; i < q->terms_count; i++) {

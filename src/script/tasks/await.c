@@ -7,6 +7,8 @@
 #include "sandbox/lua_json.h"
 #include "script/tasks/task.h"
 
+/* Creates the record of an asynchronous operation that task `t` will wait for. Returns NULL if
+ * memory runs out. */
 struct await *await_new(struct task *t)
 {
     struct await *a = mem_zalloc(sizeof *a);
@@ -54,6 +56,8 @@ struct await *await_end(lua_State *L)
     return a;
 }
 
+/* Frees a failed operation and pushes nil, the message, the error code and any hint. Returns the
+ * number of values pushed. */
 int await_error(lua_State *L, struct await *a)
 {
     struct error e = a->error;
@@ -69,6 +73,8 @@ int await_error(lua_State *L, struct await *a)
     return 4;
 }
 
+/* Frees a finished operation and pushes true or, if the operation failed, the values of
+ * await_error(). Returns the number of values pushed. */
 int await_true(lua_State *L, struct await *a)
 {
     if (a->code != 0) {

@@ -20,6 +20,7 @@
 #include "sandbox/lua_time_zone.h"
 #include "script/tasks/await.h"
 
+/* Returns the script VM that owns a Lua state. */
 struct vm *script_vm(lua_State *L)
 {
     return (struct vm *)(void *)sandbox_of(L); /* The sandbox is the first member of struct vm. */
@@ -159,6 +160,7 @@ static void vm_free(struct vm *vm)
     mem_free(vm);
 }
 
+/* Returns the number of bytes that all script VMs use, excluding those of plugins. */
 size_t vm_memory_total(const struct scripts *s)
 {
     size_t sum = 0;
@@ -181,6 +183,7 @@ void vm_update_memory_limit(struct vm *vm)
     vm->sandbox.memory_max = own + left < s->memory_max ? own + left : s->memory_max;
 }
 
+/* Creates a sandboxed script VM and adds it to s->vms. Returns NULL and sets `e` on failure. */
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e)
 {
     struct vm *vm = mem_zalloc(sizeof *vm);
@@ -268,18 +271,21 @@ void script_set_string(lua_State *L, const char *key, const char *value)
     lua_setfield(L, -2, key);
 }
 
+/* Sets an integer field in the table on top of the stack. */
 void script_set_integer(lua_State *L, const char *key, uint64_t value)
 {
     lua_pushinteger(L, (lua_Integer)value);
     lua_setfield(L, -2, key);
 }
 
+/* Sets a boolean field in the table on top of the stack. */
 void script_set_bool(lua_State *L, const char *key, bool value)
 {
     lua_pushboolean(L, value);
     lua_setfield(L, -2, key);
 }
 
+/* Sets a field in the table on top of the stack to `value` as a string of 16 hex digits. */
 void script_set_hex(lua_State *L, const char *key, uint64_t value)
 {
     char text[17];

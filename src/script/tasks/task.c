@@ -24,6 +24,7 @@
 static const char *const state_names[] = { "ready",    "running", "calling",
                                            "sleeping", "blocked", "done" };
 
+/* Returns the name of a task state (a TASK_ constant). */
 const char *task_state_name(int state) { return state_names[state]; }
 
 /* Appends a task to the run queue. */
@@ -115,8 +116,10 @@ void task_drop(struct task *t)
     mem_free(t);
 }
 
+/* Schedules a new task for its first run. */
 void task_start(struct task *t) { make_ready(t); }
 
+/* Makes a waiting task ready to run. A task in any other state is unaffected. */
 void task_wake(struct task *t)
 {
     if (t->state == TASK_CALLING || t->state == TASK_SLEEPING || t->state == TASK_BLOCKED) {
@@ -446,6 +449,7 @@ static void unthrottle_tasks(void *arg)
     }
 }
 
+/* Creates the timer that resumes throttled tasks. */
 struct env_timer *task_unthrottle_timer(struct scripts *s)
 {
     return s->env->ops->timer_new(s->env, unthrottle_tasks, s);
@@ -579,6 +583,7 @@ static void run_ready_tasks(void *arg)
     halted_if_done(s);
 }
 
+/* Creates the timer that runs the tasks that are ready. */
 struct env_timer *task_scheduler_timer(struct scripts *s)
 {
     return s->env->ops->timer_new(s->env, run_ready_tasks, s);
@@ -642,6 +647,7 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 
 /* ---- Users ----------------------------------------------------------------------------------- */
 
+/* Makes a deep copy of a user's name and roles, which the caller frees with user_copy_free(). */
 void user_copy_init(struct user_copy *kept, const struct policy_user *user)
 {
     size_t n = 0;
@@ -659,6 +665,7 @@ void user_copy_init(struct user_copy *kept, const struct policy_user *user)
     kept->user.roles = (const char *const *)kept->roles;
 }
 
+/* Frees the name and the roles that user_copy_init() copied. */
 void user_copy_free(struct user_copy *kept)
 {
     for (char **role = kept->roles; *role != NULL; role++) {
