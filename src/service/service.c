@@ -175,6 +175,7 @@ static void submit(struct service *s, struct request *r, bool transaction)
     }
 }
 
+/* Reports a client's request to any observers and submits it for execution. */
 void service_submit(struct service *s, struct request *r)
 {
     service_report_request(s, r);
@@ -354,6 +355,7 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .activity = count_activity };
 }
 
+/* Copies the service's counters to `out`, including the current number of pending requests. */
 void service_counters(const struct service *s, struct service_counters *out)
 {
     *out = s->counters;
@@ -370,6 +372,12 @@ int service_check_current(struct service *s, struct error *e)
 }
 
 uint64_t service_admin_index(const struct service *s) { return s->admin_index; }
+
+/* Returns the service's cluster, or NULL while the node is starting. */
 struct cluster *service_cluster(struct service *s) { return s->cluster; }
+
+/* Returns the service's policy engine. */
 struct policy *service_policy(struct service *s) { return s->policy; }
+
+/* Returns the service's registry of commands. */
 struct registry *service_registry(struct service *s) { return s->registry; }

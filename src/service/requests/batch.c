@@ -53,8 +53,10 @@ struct batches {
     struct buf entry;                /* The log entry being filled. */
 };
 
+/* Creates the state for batching writes. Returns NULL if memory runs out. */
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
 
+/* Frees the state for batching writes, including uncommitted responses. `b` may be NULL. */
 void batches_free(struct batches *b)
 {
     if (b != NULL) {

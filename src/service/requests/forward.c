@@ -44,6 +44,7 @@ struct forwarding {
     uint64_t frame;      /* Sequence number of the frame in `out`. */
 };
 
+/* Creates the state for forwarding requests to the leader. Returns NULL if memory runs out. */
 struct forwarding *forwarding_new(struct env *env)
 {
     struct forwarding *f = mem_zalloc(sizeof *f);
@@ -53,6 +54,7 @@ struct forwarding *forwarding_new(struct env *env)
     return f;
 }
 
+/* Frees the state for forwarding requests to the leader. `f` may be NULL. */
 void forwarding_free(struct forwarding *f)
 {
     if (f != NULL) {
@@ -173,7 +175,7 @@ static void put_request(struct forwarding *f, struct pending *p)
 }
 
 /* Returns true if the request relies on its user's staff role, but the leader may run a version
- * without staff roles. Such a leader would reject the request with a misleading message. */
+ * without staff roles. An older leader would reject the request with a misleading message. */
 static bool needs_newer_leader(const struct pending *p)
 {
     return p->user.staff_role != STAFF_UNSET && p->parsed != 0 &&

@@ -45,6 +45,7 @@ void forwarded_flush(struct service *s)
     }
 }
 
+/* Frees the response buffers for all peers that have forwarded requests to this node. */
 void forwarded_free(struct service *s)
 {
     while (s->forwarding_peers != NULL) {

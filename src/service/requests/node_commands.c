@@ -167,6 +167,7 @@ bool node_command_output(struct service *s, struct request *r, const char *kind,
     return to == NULL || to->room == NULL || to->room(to);
 }
 
+/* Returns true if a client is receiving the streamed output of this request. */
 bool node_command_has_reader(struct service *s, struct request *r)
 {
     (void)s;

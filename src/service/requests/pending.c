@@ -62,6 +62,7 @@ static const unsigned transitions[PENDING_STATES] = {
     [PENDING_NODE] = TO(PENDING_FREE),
 };
 
+/* Changes the state of a pending request, and asserts that the transition is allowed. */
 void pending_set_state(struct pending *p, enum pending_state to)
 {
     ASSERT((transitions[p->state] & TO(to)) != 0);
@@ -79,6 +80,7 @@ struct pending_pool *pending_pool_new(struct env *env)
     return pool;
 }
 
+/* Frees the pool and all pending requests that were allocated from it. `pool` may be NULL. */
 void pending_pool_free(struct pending_pool *pool)
 {
     if (pool == NULL) {
@@ -95,6 +97,7 @@ void pending_pool_free(struct pending_pool *pool)
     mem_free(pool);
 }
 
+/* Returns the number of requests that the service has not finished. */
 size_t pending_count(const struct service *s) { return s->pool->count; }
 
 struct pending *pending_newest(const struct service *s) { return s->pool->all.last; }
@@ -131,6 +134,7 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     return p;
 }
 
+/* Detaches a pending request from its client's request and returns it to the pool. */
 void pending_free(struct pending *p)
 {
     struct pending_pool *pool = p->service->pool;
@@ -152,8 +156,10 @@ void pending_free(struct pending *p)
 
 /* ---- Lists ----------------------------------------------------------------------- */
 
+/* Appends a pending request to a list. */
 void pending_push(struct pending_list *l, struct pending *p) { QUEUE_PUSH(l, p, next); }
 
+/* Inserts a pending request at the front of a list. */
 void pending_push_front(struct pending_list *l, struct pending *p)
 {
     p->next = l->first;
@@ -281,6 +287,7 @@ void pending_respond(struct pending *p, const struct answer *a)
     p->origin->respond(p, a);
 }
 
+/* Responds to a pending request with an error. */
 void pending_reject(struct pending *p, const struct error *e)
 {
     pending_respond(p, &(struct answer){ .code = e->code, .error = e });
@@ -335,6 +342,7 @@ struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t span
     return w;
 }
 
+/* Releases a reference to shared arguments, and frees them with the last one. */
 void shared_args_unref(struct shared_args *w)
 {
     if (--w->refs == 0) {

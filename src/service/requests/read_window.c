@@ -42,8 +42,10 @@ struct window {
     bool open;
 };
 
+/* Creates the state for batching reads. Returns NULL if memory runs out. */
 struct read_windows *read_windows_new(void) { return mem_zalloc(sizeof(struct read_windows)); }
 
+/* Frees the state for batching reads, including unconfirmed responses. `w` may be NULL. */
 void read_windows_free(struct read_windows *w)
 {
     if (w != NULL) {

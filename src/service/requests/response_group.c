@@ -12,6 +12,8 @@
 /* A freed group keeps its buffer for reuse, unless the buffer has grown beyond this size. */
 #define SPARE_BYTES_MAX ((size_t)1024 * 1024)
 
+/* Returns an empty group of responses, reusing a spare one if possible. Aborts if memory runs
+ * out. */
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind)
 {
     struct response_group *g = s->spare_groups;
@@ -30,6 +32,7 @@ struct response_group *response_group_new(struct service *s, enum response_group
     return g;
 }
 
+/* Keeps a group for reuse. The group must have no requests left. */
 void response_group_free(struct response_group *g)
 {
     struct service *s = g->service;
@@ -41,6 +44,7 @@ void response_group_free(struct response_group *g)
     s->spare_groups = g;
 }
 
+/* Appends a group of responses to a queue. */
 void response_groups_push(struct response_groups *l, struct response_group *g)
 {
     QUEUE_PUSH(l, g, next);
@@ -100,6 +104,8 @@ void response_group_add(struct response_group *g, struct pending *p,
     store_response(g, p, &kept);
 }
 
+/* Stores an error as the response to `p`. The error is delivered with the group's other
+ * responses. */
 void response_group_reject(struct response_group *g, struct pending *p, const struct error *e)
 {
     store_response(g, p, &(struct answer){ .code = e->code, .error = e });
@@ -163,6 +169,7 @@ void response_groups_free(struct response_groups *l)
     }
 }
 
+/* Frees the groups that were kept for reuse. */
 void response_groups_free_spare(struct service *s)
 {
     while (s->spare_groups != NULL) {

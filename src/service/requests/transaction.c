@@ -47,6 +47,7 @@ void transaction_put_guard(struct buf *b, struct span event, struct event_guard 
     buf_put_u8(b, guard.exists);
 }
 
+/* Appends one command and its arguments to an encoded multi-command transaction. */
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc)
 {
     buf_put_u8(b, RECORD_COMMAND);
@@ -56,6 +57,8 @@ void transaction_put_command(struct buf *b, const struct span *argv, size_t argc
     }
 }
 
+/* Returns true if the request contains an encoded multi-command transaction that is not yet
+ * unpacked. */
 bool pending_is_transaction(const struct pending *p)
 {
     return p->argc == 2 && p->transaction == NULL && span_is(p->argv[0], TRANSACTION_COMMAND);

@@ -46,6 +46,7 @@ struct active_policy *active_policy_new(struct span first, const char *first_pat
     return a;
 }
 
+/* Frees the state that tracks the active policy. `a` may be NULL. */
 void active_policy_free(struct active_policy *a)
 {
     if (a != NULL) {

@@ -64,6 +64,7 @@ struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms)
     return h;
 }
 
+/* Frees the housekeeping state and its timer. `h` may be NULL. */
 void housekeeping_free(struct housekeeping *h)
 {
     if (h != NULL) {
@@ -72,6 +73,7 @@ void housekeeping_free(struct housekeeping *h)
     }
 }
 
+/* Stops the housekeeping timer and cancels a run that is already due. */
 void housekeeping_stop(struct service *s)
 {
     s->env->ops->timer_stop(s->housekeeping->timer);

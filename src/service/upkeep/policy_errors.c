@@ -83,6 +83,7 @@ void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *p
               location.data != NULL ? location.data : "", plugin);
 }
 
+/* Returns true if the policy has failed within the last POLICY_FAILED_MS. */
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)
 {
     return all->failed_ms != 0 && now_ms - all->failed_ms < POLICY_FAILED_MS;

@@ -37,6 +37,7 @@ struct change_history {
     bool known;
 };
 
+/* Creates an empty change history. Returns NULL if memory runs out. */
 struct change_history *history_new(void) { return mem_zalloc(sizeof(struct change_history)); }
 
 static size_t bytes_of(const struct stored_change *k)
@@ -127,6 +128,8 @@ static struct stored_change *copy_change(const struct event_change *c)
     return k;
 }
 
+/* Adds a copy of a change to the history, and drops the oldest changes if the history exceeds its
+ * size limit. If memory runs out, it discards the history up to this change. */
 void history_put(struct change_history *h, const struct event_change *c)
 {
     begin_history(h, c->index);
@@ -148,6 +151,7 @@ void history_put(struct change_history *h, const struct event_change *c)
     }
 }
 
+/* Records that the history covers the log up to `index`, without adding a change. */
 void history_advance(struct change_history *h, uint64_t index)
 {
     begin_history(h, index);
@@ -248,6 +252,7 @@ struct stored_change *history_next_of_all(struct change_history *h, struct store
     return k != NULL && view_change(h, k, out) ? k : NULL;
 }
 
+/* Returns true if the history contains a change to the event after the log index `after`. */
 bool history_has(const struct change_history *h, struct span event, uint64_t after)
 {
     return find_first_after(h, event, after) != NULL;
@@ -265,6 +270,7 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     return sum > bytes;
 }
 
+/* Frees the history and all its changes. `h` may be NULL. */
 void history_free(struct change_history *h)
 {
     if (h != NULL) {

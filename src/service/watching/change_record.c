@@ -8,6 +8,7 @@
 
 #define AREA (1u << 4)
 
+/* Appends the status change of one seat or standing area to an encoded change record. */
 void change_record_put(struct buf *record, const struct place_change *c)
 {
     unsigned area = c->count > 0 ? AREA : 0;

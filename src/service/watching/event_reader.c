@@ -276,6 +276,7 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
     return update;
 }
 
+/* Stops watching the event, releases the cached event states and frees the reader. */
 void event_reader_close(struct event_reader *r)
 {
     stop_waiting(r);

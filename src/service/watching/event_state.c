@@ -139,6 +139,7 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
     return st;
 }
 
+/* Releases a reader's reference to a cached event state, which may then be evicted. */
 void event_state_release(struct event_state *st)
 {
     st->readers--;

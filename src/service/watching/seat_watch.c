@@ -58,6 +58,7 @@ struct watching {
     bool notifying, any_dead;
 };
 
+/* Creates the state for watches, with an empty change history. Returns NULL if memory runs out. */
 struct watching *watching_new(void)
 {
     struct watching *w = mem_zalloc(sizeof *w);
@@ -71,6 +72,7 @@ struct watching *watching_new(void)
     return w;
 }
 
+/* Returns the history of recent seat changes, from which watchers resume. */
 struct change_history *watch_history(const struct service *s) { return s->watching->history; }
 
 struct event_state **watch_states(struct service *s) { return &s->watching->states; }
@@ -126,6 +128,8 @@ static struct watch *add_watch(struct service *s, int kind, struct span event, v
     return w;
 }
 
+/* Subscribes `cb` to an event's changes until service_unwatch() is called. Returns NULL on
+ * failure. */
 struct watch *service_watch(struct service *s, struct span event, watch_cb cb, void *arg)
 {
     struct watch *w = add_watch(s, FEED_CHANGES, event, arg);
@@ -186,6 +190,8 @@ void watch_pause(struct watch *w, bool paused)
 
 void watch_include_drafts(struct watch *w) { w->sees_drafts = true; }
 
+/* Ends a subscription. It may be called from a watch callback, in which case the watch is freed
+ * later. */
 void service_unwatch(struct watch *w)
 {
     struct watching *all = w->service->watching;
@@ -239,6 +245,7 @@ static void notify_list(struct watching *all, size_t list, uint64_t index, struc
     }
 }
 
+/* Sends the JSON description of a request to the subscribers of the request feed. */
 void feed_notify_request(struct service *s, struct span json)
 {
     notify_list(s->watching, LIST_REQUESTS, 0, json);
@@ -478,6 +485,7 @@ void watch_notify_commit(struct service *s, uint64_t index)
     buf_recycle(&watching->text, WATCH_BUFFER_KEPT_BYTES);
 }
 
+/* Frees all watches, the cached event states and the change history. `w` may be NULL. */
 void watching_free(struct watching *w)
 {
     if (w == NULL) {
