@@ -29,6 +29,7 @@ void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint
     buf_put_u32(out, 0);
 }
 
+/* Appends one transaction to the log entry that is being encoded. */
 void entry_add(struct buf *out, const struct entry_tx *tx)
 {
     ASSERT(tx->code >= 0);
@@ -45,6 +46,7 @@ void entry_end(struct buf *out, uint32_t transactions)
     buf_set_u32(out, HEAD_COUNT, transactions);
 }
 
+/* Decodes a log entry's header and prepares `r` for entry_next(). Returns 0 or ERR_CORRUPT. */
 int entry_open(struct reader *r, const void *data, size_t len, struct entry_head *head,
                struct error *e)
 {
@@ -68,6 +70,7 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
     return 0;
 }
 
+/* Decodes the next transaction of a log entry. The spans in `tx` point into the entry. */
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 {
     uint64_t code = reader_varint(r);

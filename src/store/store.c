@@ -5,6 +5,7 @@
 #include "store/records/records.h"
 #include "store/undo.h"
 
+/* Creates an empty store. Returns NULL if memory runs out. */
 struct store *store_new(void)
 {
     struct store *s = mem_zalloc(sizeof *s);
@@ -54,6 +55,7 @@ static void free_orders(struct store *s)
     }
 }
 
+/* Frees the store and everything in it. No snapshot may be in progress. `s` may be NULL. */
 void store_free(struct store *s)
 {
     if (s == NULL) {
@@ -109,7 +111,10 @@ void store_free(struct store *s)
     mem_free(s);
 }
 
+/* Returns the store's clock, which is the time of its latest group of changes. */
 uint64_t store_time_ms(const struct store *s) { return s->time_ms; }
+
+/* Returns the log index of the store's latest group of changes. */
 uint64_t store_index(const struct store *s) { return s->index; }
 
 /* Blocks or unblocks one seat without a log entry, to test the detection of divergence. The digest
@@ -129,6 +134,7 @@ void store_tamper(struct store *s)
     }
 }
 
+/* Fills `out` with the numbers of stored objects and the store's memory use. */
 void store_stats(const struct store *s, struct store_stats *out)
 {
     memset(out, 0, sizeof *out);

@@ -293,6 +293,7 @@ static int check_areas(const struct store *s, const struct event_object *ev, str
     return rc;
 }
 
+/* Verifies an event's invariants, for example that each taken seat belongs to a live order. */
 int check_event(const struct store *s, const struct event_object *ev, struct error *e)
 {
     uint32_t counts[SEAT_STATUS_COUNT] = { 0 };
@@ -347,6 +348,8 @@ static uint64_t sum_tree(const struct tree_node *root, int kind)
     return sum;
 }
 
+/* Recomputes the sum of the hashes of all stored objects, which the store otherwise updates
+ * incrementally. */
 uint64_t digest_sum(const struct store *s)
 {
     uint64_t sum = sum_tree(s->kv, SEED_KV) + sum_tree(s->charts, SEED_CHART) +

@@ -30,6 +30,8 @@ struct undo_group *group_nth(const struct store *s, unsigned i)
     return &s->groups[(s->groups_first + i) % s->groups_cap];
 }
 
+/* Makes room for `count` more undo records in the newest group. Returns false if memory runs
+ * out. */
 bool undo_reserve(struct store *s, size_t count)
 {
     struct undo_group *g = group_newest(s);
@@ -239,6 +241,8 @@ static void grow_groups(struct store *s)
     s->groups_first = 0;
 }
 
+/* Opens a group, which collects the changes of one log entry. The store's time never goes
+ * backwards. */
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
 {
     ASSERT(!s->group_open && !s->rewound);
@@ -285,6 +289,7 @@ static void undo_newest_group(struct store *s)
     s->groups_len--;
 }
 
+/* Undoes and discards the open group of changes. */
 void store_group_cancel(struct store *s)
 {
     ASSERT(s->group_open && !s->rewound);
@@ -293,6 +298,7 @@ void store_group_cancel(struct store *s)
     buf_clear(&s->effects);
 }
 
+/* Makes the oldest uncommitted group of changes permanent by discarding its undo records. */
 void store_group_commit(struct store *s)
 {
     ASSERT(s->groups_len > (s->group_open ? 1u : 0u) && !s->rewound);
@@ -305,6 +311,7 @@ void store_group_commit(struct store *s)
     s->groups_len--;
 }
 
+/* Undoes all uncommitted groups of changes, newest first. */
 void store_undo_all(struct store *s)
 {
     ASSERT(!s->rewound);
@@ -315,6 +322,7 @@ void store_undo_all(struct store *s)
     buf_clear(&s->effects);
 }
 
+/* Returns the number of groups of changes that are closed but not yet committed. */
 unsigned store_groups_in_flight(const struct store *s)
 {
     return s->groups_len - (s->group_open ? 1 : 0);
@@ -322,6 +330,7 @@ unsigned store_groups_in_flight(const struct store *s)
 
 /* ---- Transactions ---- */
 
+/* Starts a transaction in the open group, with an empty list of effects. */
 void store_tx_begin(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open && !s->rewound);
@@ -343,6 +352,8 @@ size_t store_tx_mark(const struct store *s)
     return s->effects.len;
 }
 
+/* Undoes the open transaction's latest effects, back to the offset `mark` in its encoded
+ * effects. */
 void store_tx_undo_to(struct store *s, size_t mark)
 {
     ASSERT(s->tx_open && mark <= s->effects.len);
@@ -375,6 +386,7 @@ static void check_touched_objects(struct store *s)
     }
 }
 
+/* Ends the open transaction and keeps its changes in the open group. */
 void store_tx_end(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);
@@ -384,6 +396,7 @@ void store_tx_end(struct store *s)
     s->tx_open = false;
 }
 
+/* Undoes all changes of the open transaction and ends it. */
 void store_tx_undo(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);
@@ -410,6 +423,7 @@ void store_rewind(struct store *s)
     s->rewound = true;
 }
 
+/* Reapplies the uncommitted changes that store_rewind() has temporarily undone. */
 void store_replay(struct store *s)
 {
     ASSERT(s->rewound);

@@ -160,8 +160,10 @@ static void set_free(struct name_set *s)
     mem_free(s->index.slots);
 }
 
+/* Creates an empty chart builder. Returns NULL if memory runs out. */
 struct chart_builder *chart_builder_new(void) { return mem_zalloc(sizeof(struct chart_builder)); }
 
+/* Frees a chart builder. `b` may be NULL. */
 void chart_builder_free(struct chart_builder *b)
 {
     if (b == NULL) {
@@ -201,16 +203,20 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
     return list->failed ? fail_no_memory(e) : (int64_t)(*count)++;
 }
 
+/* Adds a section and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name, true, "section", e);
 }
 
+/* Adds a table and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true, "table", e);
 }
 
+/* Returns the number of a category, which is added if it is new. On failure, it sets `e` and
+ * returns -1. */
 int64_t chart_add_category(struct chart_builder *b, struct span name, struct error *e)
 {
     struct reader r;
@@ -229,6 +235,8 @@ static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
     return (struct builder_row *)(void *)b->rows.data + row;
 }
 
+/* Adds a row and returns its number. Rows must be added section by section. On failure, it sets `e`
+ * and returns -1. */
 int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t section, struct error *e)
 {
     if (section >= b->sections_count) {
@@ -296,6 +304,7 @@ static void put_f32(struct buf *b, float f)
     buf_put_u32(b, bits);
 }
 
+/* Validates and adds a seat, and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, struct error *e)
 {
     const char *fault = validate_seat(b, seat);
@@ -326,6 +335,8 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
     return b->seats++;
 }
 
+/* Validates and adds a standing area, and returns its number. On failure, it sets `e` and returns
+ * -1. */
 int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, struct error *e)
 {
     if (b->areas_count >= CHART_AREAS_MAX) {

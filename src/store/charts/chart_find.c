@@ -52,6 +52,8 @@ bool chart_index_init(struct chart_index *ix, uint32_t n)
     return ix->slots != NULL;
 }
 
+/* Looks up a name in a hash index. The result holds the exact match, if any, and the matches that
+ * differ only in case. `hash` is chart_hash(name). */
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash)
 {
@@ -136,6 +138,8 @@ const void *chart_label_bucket(const struct chart *c, struct span label)
     return &c->by_label.slots[first_slot(&c->by_label, chart_hash(label))];
 }
 
+/* Returns the number of the standing area with this name, or -1. A name that differs in case
+ * matches if it is unambiguous. */
 int64_t chart_find_area(const struct chart *c, struct span name)
 {
     if (name.len == 0 || name.len > ID_BYTES_MAX) {
@@ -148,6 +152,8 @@ int64_t chart_find_area(const struct chart *c, struct span name)
     return m.folded_count == 1 ? m.folded : -1;
 }
 
+/* Returns the number of the category with this name, or -1. A name that differs in case matches if
+ * it is unambiguous. */
 int64_t chart_find_category(const struct chart *c, struct span name)
 {
     int64_t folded = -1;

@@ -178,6 +178,7 @@ static void put_member(const struct effect *f, struct member_layout m, struct bu
     }
 }
 
+/* Appends an effect's encoding: its kind, a bit mask of its nonzero members, and those members. */
 void effect_encode(const struct effect *f, struct buf *out)
 {
     ASSERT((size_t)f->kind < KINDS_END && members_by_kind[f->kind][0] != M_END);

@@ -57,6 +57,7 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
     return 0;
 }
 
+/* Applies the effect that changes a key in the key-value store, after checking the size limits. */
 int do_kv_set(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->id.len == 0 || f->id.len > KV_KEY_BYTES_MAX || !text_is_utf8(f->id)) {
@@ -152,6 +153,7 @@ static bool is_sha256(struct span text)
     return ok;
 }
 
+/* Applies the effect that stores a new policy version. Versions must be consecutive. */
 int do_policy_put(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t newest = s->policies_len > 0 ? s->policies[s->policies_len - 1]->pub.version : 0;
@@ -176,6 +178,7 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
+/* Applies the effect that sets a named cluster record. An empty text deletes the record. */
 int do_record_set(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the record's name", e);

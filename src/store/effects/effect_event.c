@@ -12,6 +12,7 @@
 
 /* ---- Charts ---- */
 
+/* Applies the effect that adds or replaces a chart. A chart that is in use cannot be changed. */
 int do_chart_put(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the chart's id", e);
@@ -51,6 +52,7 @@ static int find_chart(const struct store *s, struct span id, struct chart_cell *
     return 0;
 }
 
+/* Applies the effect that removes a chart. Fails if the chart is in use. */
 int do_chart_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct chart_cell *cell;
@@ -85,6 +87,7 @@ static int check_currency(struct span currency, struct error *e)
               : error_set(e, ERR_BADARG, "a currency must be three capital letters, such as EUR");
 }
 
+/* Applies the effect that creates an event. Fails if the event's ID already exists. */
 int do_event_put(struct store *s, const struct effect *f, struct error *e)
 {
     struct chart_cell *cell;
@@ -143,6 +146,7 @@ static int save_names_in_orders(struct store *s, const struct event_object *ev, 
     return rc;
 }
 
+/* Applies the effect that removes an event. Fails if the event has held or booked places. */
 int do_event_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -334,6 +338,7 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     return new_chart ? renumber_orders(s, ev, &move, e) : 0;
 }
 
+/* Applies the effect that changes an event. The bits of f->set select the properties to change. */
 int do_event_set(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -466,6 +471,7 @@ static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, 
     return mark_event_changed(s, ev, false, e);
 }
 
+/* Applies the effect that blocks free seats. f->text is the reason. */
 int do_block(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t reason;
@@ -487,6 +493,7 @@ int do_block(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
+/* Applies the effect that frees blocked seats. Fails if a seat is not blocked. */
 int do_unblock(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = f->places_count == 0 ? error_set(e, ERR_BADARG, "no seat to unblock") : 0;

@@ -130,7 +130,7 @@ static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum 
     }
 }
 
-/* Returns true if the order has the field `tag`, and that field has one row per ticket. */
+/* Returns true if the order has the field `tag`, and that field has one record per ticket. */
 static bool is_per_ticket(const struct order *o, unsigned tag)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -138,7 +138,7 @@ static bool is_per_ticket(const struct order *o, unsigned tag)
            order_fields_find(order_fields(o), tag).len > 0;
 }
 
-/* Returns true if the order has any field with one row per ticket. */
+/* Returns true if the order has any field with one record per ticket. */
 static bool has_ticket_rows(const struct order *o)
 {
     bool found = false;
@@ -213,8 +213,8 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
 
 /* ---- Removed events ---- */
 
-/* Appends an ORDER_REMOVED_PLACES row with the event's ID and currency, and the name and category
- * of its seat or area `number`. */
+/* Appends an ORDER_REMOVED_PLACES record with the event's ID and currency, and the name and
+ * category of its seat or area `number`. */
 static void put_place_names(struct buf *out, const struct event *ev, uint32_t number)
 {
     struct order_row row = { .text = {

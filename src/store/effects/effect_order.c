@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "store/order_fields.h"
 
+/* Sets `e` to say that the order does not exist, and returns ERR_NOTFOUND. */
 int fail_no_order(struct span id, struct error *e)
 {
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
@@ -100,6 +101,7 @@ static struct order *next_version(struct store *s, const struct order *o, struct
 
 /* ---- Checks that several effects share ---- */
 
+/* Returns ERR_BADARG unless `id` is a valid ID. `what` names the value in the message. */
 int check_id(struct span id, const char *what, struct error *e)
 {
     if (!text_is_id(id)) {
@@ -108,6 +110,7 @@ int check_id(struct span id, const char *what, struct error *e)
     return 0;
 }
 
+/* Returns ERR_TOOBIG if a JSON text exceeds the size limit. The syntax is not checked. */
 int check_json(struct span text, const char *what, struct error *e)
 {
     if (text.len > JSON_TEXT_BYTES_MAX) {
@@ -117,6 +120,7 @@ int check_json(struct span text, const char *what, struct error *e)
     return 0;
 }
 
+/* Returns ERR_BADARG if the magnitude of the price exceeds PRICE_MAX. */
 int check_price(int64_t price, struct error *e)
 {
     if (price > PRICE_MAX || price < -PRICE_MAX) {
@@ -125,6 +129,7 @@ int check_price(int64_t price, struct error *e)
     return 0;
 }
 
+/* Returns an error if `id` is not a valid ID or if an order already has it. */
 int check_new_order_id(const struct store *s, struct span id, struct error *e)
 {
     int rc = check_id(id, "the order's id", e);
@@ -149,6 +154,7 @@ int check_live(const struct store *s, const struct order *o, struct error *e)
     return 0;
 }
 
+/* Returns ERR_BADARG unless a hold's expiry time is later than the store's current time. */
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 {
     if (until_ms <= s->time_ms) {
@@ -188,6 +194,7 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
 
 /* ---- Resolving an effect's ticket types to name IDs ---- */
 
+/* Frees the array of places that `p` owns, if any. */
 void effect_places_free(struct store *s, struct effect_places *p)
 {
     slab_free(&s->slab, p->own, sizeof *p->own * p->count);
@@ -246,6 +253,7 @@ static int find_held(struct store *s, struct span id, uint32_t *slot, struct err
     return rc;
 }
 
+/* Applies the effect that turns a hold into a booking. */
 int do_confirm(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot;
@@ -264,6 +272,7 @@ int do_confirm(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
+/* Applies the effect that sets a hold's expiry time. */
 int do_extend(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot;
@@ -415,6 +424,7 @@ int do_amend(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
+/* Applies the effect that deletes an order from the store. Fails if the order is held or booked. */
 int do_order_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

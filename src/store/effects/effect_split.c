@@ -5,6 +5,7 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
+/* Frees the arrays into which divide_places() divided an order's places. */
 void parts_free(struct store *s, struct parts *p)
 {
     slab_free(&s->slab, p->kept, p->bytes);
@@ -122,6 +123,8 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
     return change_order(s, new_slot, new_order, e);
 }
 
+/* Applies the effect that moves some places of order f->id into the new order f->id2. At least one
+ * place must remain in the original order. */
 int do_split(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -38,6 +38,7 @@ static uint32_t start_of(const struct ledger_page *page, uint32_t position)
  * without decoding them. */
 static uint16_t tag_of(struct span order) { return (uint16_t)hash64(order.data, order.len); }
 
+/* Frees all pages and buffers of the store's ledger. */
 void ledger_close(struct store *s)
 {
     struct ledger *l = &s->ledger;
@@ -129,6 +130,7 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     return true;
 }
 
+/* Returns the encoded ledger entry with this serial number. The bytes belong to the ledger. */
 struct span ledger_bytes(const struct store *s, uint32_t serial)
 {
     const struct ledger_page *page = page_of(s, serial);
@@ -197,6 +199,7 @@ void ledger_link_orders(struct store *s)
     }
 }
 
+/* Recomputes the ledger's part of the store digest from all its entries. */
 uint64_t ledger_digest_sum(const struct store *s)
 {
     uint64_t sum = 0;

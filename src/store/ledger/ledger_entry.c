@@ -14,6 +14,7 @@
 #define HEAD_KIND      0x0f
 #define HEAD_ELSEWHERE 0x10
 
+/* Returns the name of a kind of ledger entry, such as "payment". */
 const char *ledger_kind_name(enum ledger_kind kind)
 {
     static const char *const names[LEDGER_KINDS] = { "sale",   "payment",      "refund_owed",

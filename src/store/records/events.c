@@ -28,6 +28,7 @@ static uint64_t event_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *event_chain(const void *arg, uint32_t n) { return &event_at(arg, n)->chain; }
 
+/* Creates the store's hash table of events. Returns false if memory runs out. */
 bool events_init(struct store *s)
 {
     s->next_event = 1;
@@ -39,6 +40,7 @@ struct event_object *event_at(const struct store *s, uint32_t number)
     return number < s->events_cap ? s->events[number] : NULL;
 }
 
+/* Returns the store's internal object for the event with this ID, or NULL. */
 struct event_object *event_find(const struct store *s, struct span id)
 {
     struct table_search q = table_search(&s->event_table, id_hash(id));
@@ -76,6 +78,7 @@ static bool grow_numbers(struct store *s, uint32_t number)
 
 /* ---- Charts ---- */
 
+/* Returns the reference-counted holder of the chart with this ID, or NULL. */
 struct chart_cell *chart_cell_find(const struct store *s, struct span id)
 {
     return (struct chart_cell *)(void *)tree_find(s->charts, id);
@@ -114,6 +117,7 @@ void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
     }
 }
 
+/* Releases a reference, and frees the chart with the last one. `c` may be NULL. */
 void chart_cell_unref(struct store *s, struct chart_cell *c)
 {
     if (c != NULL && --c->refs == 0) {
@@ -307,6 +311,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
     }
 }
 
+/* Frees an event and its seat states. `ev` may be NULL. */
 void event_free(struct store *s, struct event_object *ev)
 {
     if (ev == NULL) {
@@ -317,6 +322,7 @@ void event_free(struct store *s, struct event_object *ev)
     slab_free(&s->slab, ev, sizeof *ev + ev->id_len);
 }
 
+/* Returns the number of an event's held and booked places, including standing places. */
 uint64_t event_live_places(const struct event_object *ev)
 {
     uint64_t n = (uint64_t)ev->pub.counts[SEAT_HELD] + ev->pub.counts[SEAT_BOOKED];
@@ -328,12 +334,14 @@ uint64_t event_live_places(const struct event_object *ev)
 
 /* ---- Reading ---- */
 
+/* Returns the event with this ID, or NULL. */
 const struct event *store_event(const struct store *s, struct span id)
 {
     const struct event_object *ev = event_find(s, id);
     return ev != NULL ? &ev->pub : NULL;
 }
 
+/* Returns the event with this internal number, or NULL. */
 const struct event *store_event_number(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -349,6 +357,7 @@ const struct event *store_event_next(const struct store *s, const struct event *
     return n != 0 ? &s->events[n]->pub : NULL;
 }
 
+/* Returns the number of events in the store. */
 uint32_t store_event_total(const struct store *s) { return s->events_total; }
 
 uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
@@ -360,6 +369,7 @@ bool event_is_draft(const struct event *ev)
            span_is(value, "true");
 }
 
+/* Returns the chart with this ID, or NULL. */
 const struct chart *store_chart(const struct store *s, struct span id)
 {
     const struct chart_cell *c = chart_cell_find(s, id);

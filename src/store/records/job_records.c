@@ -81,6 +81,7 @@ bool job_name_valid(struct span text)
     return valid;
 }
 
+/* Returns the name of a job state: "waiting", "failing" or "dead". */
 const char *job_state_name(enum job_state state)
 {
     static const char *const names[] = { "waiting", "failing", "dead" };
@@ -138,12 +139,14 @@ struct span job_schedule_key(struct job_key *k, const struct job *job)
     return append(k, job->id);
 }
 
+/* Builds in `k` the store key that detects duplicates of a job, and returns that key. */
 struct span job_deduplication_key(struct job_key *k, const struct job *job)
 {
     (void)begin_range(k, job->owner, job->name, RANGE_DEDUPLICATION);
     return append(k, job->key);
 }
 
+/* Builds in `k` the store key of the record that lists an owner's queues, and returns that key. */
 struct span job_owner_key(struct job_key *k, struct span owner)
 {
     return begin_key(k, OWNER_PREFIX, owner, SPAN_EMPTY);
@@ -156,6 +159,7 @@ struct span job_pause_key(struct job_key *k, struct span owner, struct span name
 
 /* ---- Values ---- */
 
+/* Appends the encoded value under which a job is stored. */
 void job_record_put(struct buf *out, const struct job *job)
 {
     buf_put_varint(out, job->failures);
@@ -199,6 +203,8 @@ void job_queue_put(struct buf *out, const struct job_queue *q)
     buf_put_varint(out, q->bytes);
 }
 
+/* Decodes the next queue's name and counters. Returns false at the end or if the data is
+ * malformed. */
 bool job_queue_read(struct reader *r, struct job_queue *q)
 {
     if (reader_left(r) == 0) {
@@ -263,12 +269,15 @@ void jobs_each_queue(const struct store *s, struct span owner,
     }
 }
 
+/* Returns true if the store contains any job queue. */
 bool jobs_exist(const struct store *s)
 {
     struct kv entry;
     return entry_after(s, span_of(OWNER_PREFIX), span_of(OWNER_PREFIX), &entry);
 }
 
+/* Returns true if a queue is paused, either individually, with its owner's queues or with all
+ * queues. */
 bool jobs_paused(const struct store *s, const struct job_queue *q)
 {
     struct job_key k;
@@ -292,6 +301,7 @@ static bool find_in_state(const struct store *s, const struct job_queue *q, enum
     return read_job(q, state, &entry, out);
 }
 
+/* Looks up a job of a queue by its ID, in any state. Returns false if there is none. */
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out)
 {
     return job_id_valid(id) &&

@@ -9,6 +9,8 @@ static size_t node_bytes(const struct kv_node *n)
     return sizeof *n + n->node.key.len + n->value_len;
 }
 
+/* Allocates a node with copies of a key and its value, without inserting it into the store. Returns
+ * NULL if memory runs out. */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value)
 {
     struct kv_node *n = slab_alloc(&s->slab, sizeof *n + key.len + value.len);
@@ -23,6 +25,7 @@ struct kv_node *kv_make(struct store *s, struct span key, struct span value)
     return n;
 }
 
+/* Returns the contribution of a key and its value to the store digest. */
 uint64_t kv_hash(const struct kv_node *n)
 {
     uint64_t h = hash64_seed(n->text, n->node.key.len + n->value_len, SEED_KV);
@@ -66,6 +69,7 @@ void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask
     s->kv_newest = n;
 }
 
+/* Frees a key-value node. `n` may be NULL. */
 void kv_free(struct store *s, struct kv_node *n)
 {
     if (n != NULL) {
@@ -87,6 +91,7 @@ struct kv_node *kv_find(const struct store *s, struct span key)
     return (struct kv_node *)(void *)tree_find(s->kv, key);
 }
 
+/* Looks up a key, and returns false if it does not exist. `*value` points into the store. */
 bool store_kv(const struct store *s, struct span key, struct span *value)
 {
     const struct kv_node *n = kv_find(s, key);

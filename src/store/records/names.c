@@ -20,12 +20,14 @@ static uint32_t *name_chain(const void *arg, uint32_t n)
     return &((const struct store *)arg)->names[n]->chain;
 }
 
+/* Creates the store's hash table of interned strings. Returns false if memory runs out. */
 bool names_init(struct store *s)
 {
     s->names_len = 1;
     return table_init(&s->name_table, &s->slab, TABLE_LOAD, name_hash_of, name_chain, s);
 }
 
+/* Returns the number of an interned string, or 0 if the text has not been interned. */
 uint32_t name_find(const struct store *s, struct span text)
 {
     struct table_search q = table_search(&s->name_table, text_hash(text));
@@ -62,6 +64,7 @@ struct name *name_make(struct store *s, struct span text)
     return n;
 }
 
+/* Returns the contribution of an interned string to the store digest. */
 uint64_t name_hash(const struct name *n)
 {
     return hash_mix(text_hash(span_make(n->text, n->len)), n->id);
@@ -84,6 +87,7 @@ void name_link(struct store *s, struct name *n, bool present)
     }
 }
 
+/* Frees an interned string. */
 void name_free(struct store *s, struct name *n) { slab_free(&s->slab, n, sizeof *n + n->len); }
 
 struct span store_name(const struct store *s, uint32_t id)

@@ -4,6 +4,8 @@
 
 #include "store/records/records.h"
 
+/* Copies a policy version into a new object with one reference, without adding it to the store.
+ * Returns NULL if memory runs out. */
 struct policy_object *policy_make(struct store *s, const struct policy_record *p)
 {
     size_t bytes = sizeof(struct policy_object) + p->author.len + p->sha256.len + p->bundle.len;
@@ -29,6 +31,7 @@ struct policy_object *policy_make(struct store *s, const struct policy_record *p
     return o;
 }
 
+/* Releases a reference, and frees the policy version with the last one. `p` may be NULL. */
 void policy_unref(struct store *s, struct policy_object *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -94,6 +97,7 @@ struct blob_object *blob_make(struct store *s, struct span name, struct span byt
     return b;
 }
 
+/* Returns the contribution of a named cluster record to the store digest. */
 uint64_t blob_hash(const struct blob_object *b)
 {
     return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
@@ -114,6 +118,7 @@ void blob_link(struct store *s, struct blob_object *b, bool present)
     }
 }
 
+/* Frees a named cluster record. `b` may be NULL. */
 void blob_free(struct store *s, struct blob_object *b)
 {
     if (b != NULL) {
@@ -128,6 +133,7 @@ struct span store_record(const struct store *s, struct span name)
     return b != NULL ? span_make(b->text + name.len, b->len) : SPAN_EMPTY;
 }
 
+/* Returns the cluster's feature level, which is 1 if none has been stored. */
 uint32_t store_feature_level(const struct store *s)
 {
     struct span bytes = store_record(s, span_of(FEATURE_RECORD));

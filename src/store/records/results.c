@@ -20,6 +20,7 @@
  * because there are many results and each is looked up only about once. */
 #define RESULT_LOAD 12
 
+/* Returns the stored request result at position `at` of the ring buffer. */
 struct result_entry *result_at(const struct store *s, uint64_t at)
 {
     const struct ring *r = &s->results;
@@ -57,11 +58,13 @@ static uint32_t *result_chain(const void *arg, uint32_t n)
     return &result_at(arg, position_of(arg, n))->chain;
 }
 
+/* Creates the store's hash table of request results. Returns false if memory runs out. */
 bool results_init(struct store *s)
 {
     return table_init(&s->result_table, &s->slab, RESULT_LOAD, result_hash_of, result_chain, s);
 }
 
+/* Frees the ring buffer of request results. */
 void results_close(struct store *s)
 {
     for (uint32_t i = 0; i < s->results.pages_cap; i++) {
@@ -90,6 +93,7 @@ static bool grow_directory(struct store *s)
     return true;
 }
 
+/* Makes room for one more request result. Returns false if memory runs out. */
 bool results_reserve(struct store *s)
 {
     struct ring *r = &s->results;
@@ -104,6 +108,7 @@ bool results_reserve(struct store *s)
     return *at != NULL;
 }
 
+/* Hashes a user name and a request ID into the 128-bit key of the request's stored result. */
 void result_key(struct span user, struct span request, uint32_t key[4])
 {
     uint64_t a = hash_mix(hash64(user.data, user.len), hash64(request.data, request.len));
@@ -115,6 +120,7 @@ void result_key(struct span user, struct span request, uint32_t key[4])
     key[3] = (uint32_t)(b >> 32);
 }
 
+/* Returns the stored request result with this key, or NULL. */
 struct result_entry *result_find(const struct store *s, const uint32_t key[4])
 {
     uint64_t hash = (uint64_t)key[1] << 32 | key[0];
@@ -128,6 +134,8 @@ struct result_entry *result_find(const struct store *s, const uint32_t key[4])
     return NULL;
 }
 
+/* Returns the contribution of a request result to the store digest. The members `slot` and `chain`
+ * are excluded, because they depend on the node's memory layout. */
 uint64_t result_hash(const struct result_entry *r)
 {
     struct result_entry plain = *r;
@@ -172,6 +180,7 @@ void results_link(struct store *s, bool present)
     }
 }
 
+/* Removes the `count` oldest request results. */
 void results_drop(struct store *s, uint64_t count)
 {
     ASSERT(count <= results_total(s));
@@ -202,11 +211,13 @@ void results_free_dropped(struct store *s)
     r->keep = keep > r->keep ? keep : r->keep;
 }
 
+/* Returns the time at which a request result was stored, in milliseconds. */
 uint64_t result_time(const struct result_entry *r)
 {
     return (uint64_t)r->time_high << 32 | r->time_low;
 }
 
+/* Returns the index of the log entry that stored a request result. */
 uint64_t result_index(const struct result_entry *r)
 {
     return (uint64_t)r->index_high << 32 | r->index_low;
@@ -225,6 +236,7 @@ static struct span result_order_id(const struct store *s, uint32_t slot, uint32_
     return r->v != NULL && (uint32_t)r->serial == serial ? order_id(r->v) : SPAN_EMPTY;
 }
 
+/* Looks up the stored result of a user's request ID. Returns false if there is none. */
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out)
 {
     uint32_t key[4];
@@ -242,6 +254,7 @@ bool store_result(const struct store *s, struct span user, struct span request, 
     return true;
 }
 
+/* Returns the number of stored request results. */
 uint64_t store_results_total(const struct store *s) { return results_total(s); }
 
 uint64_t store_oldest_result_ms(const struct store *s)

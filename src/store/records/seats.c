@@ -15,11 +15,14 @@
 
 static const char *const status_names[] = { "free", "held", "booked", "blocked" };
 
+/* Returns the name of a seat status, such as "free", or "unknown". */
 const char *seat_status_name(int status)
 {
     return status >= 0 && status < SEAT_STATUS_COUNT ? status_names[status] : "unknown";
 }
 
+/* Returns the contribution of a seat to the store digest, which is 0 for a free seat. `word` is the
+ * seat's packed state. */
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
 {
     if (word == 0) {
@@ -32,6 +35,7 @@ uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
     return hash_mix((uint64_t)event << 32 | seat, state);
 }
 
+/* Sets a seat's packed state to `word`, and updates the event's counts and the store digest. */
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word)
 {
     uint32_t *at = &ev->body->seats[seat];
@@ -43,6 +47,8 @@ void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t 
     *at = word;
 }
 
+/* Sets `e` to say that a seat is unavailable, and returns ERR_TAKEN. `word` is the seat's packed
+ * state. */
 int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e)
 {
     struct span label = chart_label(ev->pub.chart, seat);
@@ -229,6 +235,7 @@ static const struct event_object *object_of(const struct event *ev)
     return (const struct event_object *)(const void *)ev;
 }
 
+/* Returns the status of a seat at an event. */
 enum seat_status store_seat(const struct store *s, const struct event *ev, uint32_t seat)
 {
     (void)s;
@@ -246,6 +253,7 @@ const struct order *store_seat_order(const struct store *s, const struct event *
     return record_at(s, word & WORD_MASK)->v;
 }
 
+/* Returns the reason why a seat is blocked, or an empty span if the seat is not blocked. */
 struct span store_seat_reason(const struct store *s, const struct event *ev, uint32_t seat)
 {
     ASSERT(seat < chart_seats(ev->chart));
@@ -253,6 +261,7 @@ struct span store_seat_reason(const struct store *s, const struct event *ev, uin
     return word_status(word) == SEAT_BLOCKED ? store_name(s, word & WORD_MASK) : SPAN_EMPTY;
 }
 
+/* Returns the numbers of held and booked places in a standing area. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area)
 {
     (void)s;

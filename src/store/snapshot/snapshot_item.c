@@ -4,11 +4,13 @@
 #include "store/order_fields.h"
 #include "store/snapshot/snapshot.h"
 
+/* Returns the checksum of a snapshot block, chained to the previous checksum `before`. */
 uint64_t snapshot_checksum(const void *data, size_t len, uint64_t before)
 {
     return hash64_seed(data, len, before);
 }
 
+/* Encodes the store's time, log index, counters and digest for a snapshot. */
 void meta_put(struct buf *out, const struct snapshot_meta *m)
 {
     buf_put_u64(out, m->time_ms);
@@ -18,6 +20,7 @@ void meta_put(struct buf *out, const struct snapshot_meta *m)
     buf_put_u32(out, m->next_event);
 }
 
+/* Decodes what meta_put() encoded. Returns false if the data is malformed or out of range. */
 bool meta_get(struct reader *r, struct snapshot_meta *m)
 {
     m->time_ms = reader_u64(r);
@@ -35,6 +38,7 @@ void item_put_name(struct buf *out, const struct name *n)
     buf_put_bytes(out, n->text, n->len);
 }
 
+/* Appends a named cluster record as a snapshot item. */
 void item_put_record(struct buf *out, const struct blob_object *b)
 {
     buf_put_u8(out, ITEM_RECORD);
@@ -42,6 +46,7 @@ void item_put_record(struct buf *out, const struct blob_object *b)
     buf_put_bytes(out, b->text + b->node.key.len, b->len);
 }
 
+/* Appends a key and its value as a snapshot item. */
 void item_put_kv(struct buf *out, const struct kv_node *n)
 {
     buf_put_u8(out, ITEM_KV);
@@ -51,6 +56,7 @@ void item_put_kv(struct buf *out, const struct kv_node *n)
 
 /* ---- Events ---- */
 
+/* Appends an event, without its seat states, as a snapshot item. */
 void item_put_event(struct buf *out, const struct event_object *ev)
 {
     buf_put_u8(out, ITEM_EVENT);
@@ -64,6 +70,7 @@ void item_put_event(struct buf *out, const struct event_object *ev)
     buf_put_span(out, ev->pub.currency);
 }
 
+/* Decodes an event's snapshot item after its type byte. Returns false if the item is malformed. */
 bool item_get_event(struct reader *r, struct event_item *out)
 {
     uint64_t number = reader_varint(r);
@@ -108,6 +115,7 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
  * with feature level 3. */
 #define ORDER_ITEM_EXTENDED 64
 
+/* Appends an order as a snapshot item. */
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
 {
     buf_put_u8(out, ITEM_ORDER);
@@ -174,6 +182,8 @@ bool item_get_order(struct reader *r, struct order_item *out)
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }
 
+/* Decodes one place (a seat or standing places) of an order in a snapshot. Returns false if it is
+ * malformed. */
 bool place_get(struct reader *r, struct place *p)
 {
     p->event = get_u32(r);
@@ -186,6 +196,7 @@ bool place_get(struct reader *r, struct place *p)
 
 /* ---- Results ---- */
 
+/* Appends a stored request result as a snapshot item. */
 void item_put_result(struct buf *out, const struct result_entry *r)
 {
     buf_put_u8(out, ITEM_RESULT);
@@ -201,6 +212,8 @@ void item_put_result(struct buf *out, const struct result_entry *r)
     buf_put_varint(out, r->serial[1]);
 }
 
+/* Decodes a request result's snapshot item after its type byte. Returns false if it is
+ * malformed. */
 bool item_get_result(struct reader *r, struct result_entry *out)
 {
     memset(out, 0, sizeof *out);

@@ -15,11 +15,13 @@
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
 
+/* Sets `e` to describe the damage `what` in a snapshot, and returns ERR_CORRUPT. */
 int loader_corrupt(struct error *e, const char *what)
 {
     return error_set(e, ERR_CORRUPT, "snapshot: %s", what);
 }
 
+/* Creates a loader that builds a new store from a snapshot. Returns NULL if memory runs out. */
 struct store_loader *store_load_begin(void)
 {
     struct store_loader *l = mem_zalloc(sizeof *l);
@@ -30,6 +32,7 @@ struct store_loader *store_load_begin(void)
     return l;
 }
 
+/* Frees the loader and its partly built store. `l` may be NULL. */
 void store_load_abort(struct store_loader *l)
 {
     if (l == NULL) {
@@ -359,6 +362,7 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
     return load_block(l, type, &block, e);
 }
 
+/* Passes the next bytes of a snapshot to the loader, which buffers any incomplete block. */
 int store_load_feed(struct store_loader *l, const void *data, size_t len, struct error *e)
 {
     buf_put(&l->input, data, len);

@@ -291,6 +291,8 @@ static bool start_snapshot(struct snapshot *n)
     return !n->failed;
 }
 
+/* Starts a snapshot of the committed state. Returns ERR_BUSY if another snapshot is being
+ * written. */
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e)
 {
     ASSERT(!s->rewound && !s->tx_open);

@@ -16,6 +16,7 @@ static uint32_t *link_of(const struct pool *p, uint32_t n)
     return (uint32_t *)(void *)((uint8_t *)pool_at(p, n) + p->size - sizeof(uint32_t));
 }
 
+/* Initializes an empty pool of elements of `size` bytes. Elements are numbered from 1. */
 void pool_init(struct pool *p, struct slab *memory, size_t size)
 {
     memset(p, 0, sizeof *p);
@@ -24,6 +25,7 @@ void pool_init(struct pool *p, struct slab *memory, size_t size)
     p->next = 1;
 }
 
+/* Frees all pages of the pool. */
 void pool_close(struct pool *p)
 {
     for (uint32_t i = 0; i < p->pages_len; i++) {
@@ -83,6 +85,7 @@ uint32_t pool_get(struct pool *p)
     return p->next++;
 }
 
+/* Zeroes element `n` and returns it to the pool's free list. */
 void pool_put(struct pool *p, uint32_t n)
 {
     memset(pool_at(p, n), 0, p->size);

@@ -112,6 +112,7 @@ void slab_free(struct slab *m, void *p, size_t bytes)
     m->free[class] = p;
 }
 
+/* Frees all chunks of the allocator. */
 void slab_close(struct slab *m)
 {
     for (struct slab_chunk *c = m->chunks, *next; c != NULL; c = next) {

@@ -79,6 +79,9 @@ static bool add_page(struct table *t)
     return true;
 }
 
+/* Initializes a hash table of element numbers. `load` is the average bucket size at which the table
+ * grows. The callbacks return an element's hash and the address of its chain link. Returns false if
+ * memory runs out. */
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg)
@@ -92,6 +95,7 @@ bool table_init(struct table *t, struct slab *memory, uint32_t load,
     return add_page(t);
 }
 
+/* Frees the hash table's buckets, but not its elements. */
 void table_close(struct table *t)
 {
     for (uint32_t i = 0; i < t->pages_len; i++) {
@@ -120,6 +124,7 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
     return slots & ((1u << b->used) - 1);
 }
 
+/* Starts a lookup of the elements that may have this hash. table_next() returns them. */
 struct table_search table_search(const struct table *t, uint64_t hash)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
@@ -129,6 +134,7 @@ struct table_search table_search(const struct table *t, uint64_t hash)
                                   .chained = b->marks & mark_of((uint32_t)hash) ? b->chain : 0 };
 }
 
+/* Returns the next candidate of a lookup, or 0 at the end. The caller must compare the keys. */
 uint32_t table_next(struct table_search *q)
 {
     if (q->slots != 0) {
@@ -143,6 +149,7 @@ uint32_t table_next(struct table_search *q)
     return n;
 }
 
+/* Adds the bucket for `hash` to the addresses to prefetch into the CPU cache. */
 void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
@@ -206,6 +213,8 @@ void table_reserve(struct table *t, uint32_t count)
     }
 }
 
+/* Inserts the element number `n`, which must not be 0. It cannot fail, because growing the table is
+ * optional. */
 void table_insert(struct table *t, uint64_t hash, uint32_t n)
 {
     ASSERT(n != 0);
@@ -230,6 +239,7 @@ static void remove_chained(const struct table *t, struct table_bucket *b, uint32
     }
 }
 
+/* Removes the element number `n`, which must be in the table. */
 void table_remove(struct table *t, uint64_t hash, uint32_t n)
 {
     struct table_bucket *b = bucket_of(t, (uint32_t)hash);

@@ -91,6 +91,7 @@ void tree_insert(struct tree_node **root, struct tree_node *n)
     n->size = 1 + recount_edge(n->left, true) + recount_edge(n->right, false);
 }
 
+/* Unlinks a node, which must be in the tree, without freeing it. */
 void tree_remove(struct tree_node **root, struct tree_node *n)
 {
     while (*root != n) {
@@ -127,6 +128,7 @@ void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_n
     from->left = from->right = NULL;
 }
 
+/* Returns the node with this key, or NULL. */
 struct tree_node *tree_find(struct tree_node *root, struct span key)
 {
     while (root != NULL) {
@@ -139,6 +141,8 @@ struct tree_node *tree_find(struct tree_node *root, struct span key)
     return NULL;
 }
 
+/* Prefetches the search paths of several keys into the CPU cache. The paths are followed together,
+ * so that their cache misses overlap. */
 void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t count)
 {
     struct {

@@ -36,6 +36,7 @@ static uint64_t customer_hash_of(const void *arg, uint32_t n) { return ref_at(ar
 
 static uint32_t *customer_chain(const void *arg, uint32_t n) { return &ref_at(arg, n)->chain; }
 
+/* Creates the store's pools and hash tables for customers. Returns false if memory runs out. */
 bool customers_init(struct store *s)
 {
     pool_init(&s->pairs, &s->slab, sizeof(struct pair));
@@ -66,11 +67,13 @@ static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, i
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
 
+/* Adds the hash bucket of a customer ID to the addresses to prefetch into the CPU cache. */
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list)
 {
     table_prefetch(&s->customer_table, id_hash(id), list);
 }
 
+/* Returns the customer with this ID, or NULL. */
 struct customer *customer_find(const struct store *s, struct span id)
 {
     return find_hashed(s, id, id_hash(id));
@@ -103,6 +106,7 @@ struct customer *customer_intern(struct store *s, struct span id)
     return c;
 }
 
+/* Releases a reference. With the last one, it removes the customer from the store and frees it. */
 void customer_unref(struct store *s, struct customer *c)
 {
     if (--c->refs > 0) {

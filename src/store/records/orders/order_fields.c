@@ -62,10 +62,10 @@ static struct reader reader_of(struct span bytes)
     return (struct reader){ start, start + bytes.len, false };
 }
 
-/* ---- Rows ---- */
+/* ---- Rows: the records of an order field, such as one charge or one refund ---- */
 
-/* Decodes one row. It sets r->failed for an unknown column, or for one that is present but zero or
- * empty. */
+/* Decodes one record of an order field. It sets r->failed for an unknown column, or for one that is
+ * present but zero or empty. */
 static void read_row(struct reader *r, const struct order_field_def *def, struct order_row *row)
 {
     *row = (struct order_row){ 0 };
@@ -92,6 +92,8 @@ bool order_row_next(enum order_field tag, struct span *value, struct order_row *
     return !r.failed;
 }
 
+/* Encodes one record ("row") of the order field `tag`, such as one charge: a bit mask of the
+ * columns that are not zero or empty, followed by their values. */
 void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row)
 {
     const struct order_column *columns = definitions[tag].columns;
@@ -129,6 +131,7 @@ void order_row_put_json(struct buf *out, enum order_field tag, const struct orde
     buf_put_u8(out, '}');
 }
 
+/* Appends the records of an order field, such as its charges, as a JSON array. */
 void order_list_put_json(struct buf *out, enum order_field tag, struct span value)
 {
     struct order_row row;
@@ -140,7 +143,7 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
     buf_put_u8(out, ']');
 }
 
-/* ---- One row per ticket ---- */
+/* ---- Fields with one record per ticket ---- */
 
 uint32_t places_tickets(const struct place *places, uint32_t count)
 {
@@ -215,7 +218,8 @@ struct span order_fields_find(struct span fields, enum order_field tag)
     return found == (unsigned)tag ? value : SPAN_EMPTY;
 }
 
-/* Returns whether the bytes are exactly one row or, if `many` is true, any number of rows. */
+/* Returns whether the bytes encode exactly one record of the order field `def` or, if `many` is
+ * true, any number of records. The code calls a record, such as one charge, a "row". */
 static bool are_rows(const struct order_field_def *def, struct span bytes, bool many)
 {
     struct reader r = reader_of(bytes);
@@ -226,8 +230,8 @@ static bool are_rows(const struct order_field_def *def, struct span bytes, bool 
     return !r.failed && r.p == r.end;
 }
 
-/* Returns true if the bytes are a valid per-ticket value: a sequence of (ticket count, row) pairs
- * that covers at most ORDER_SEATS_MAX tickets. */
+/* Returns true if the bytes are a valid per-ticket value: a sequence of (ticket count, record)
+ * pairs that covers at most ORDER_SEATS_MAX tickets. */
 static bool are_runs(const struct order_field_def *def, struct span bytes)
 {
     struct reader r = reader_of(bytes);
@@ -269,6 +273,8 @@ size_t order_field_begin(struct buf *out, enum order_field tag)
     return out->len;
 }
 
+/* Completes an encoded order field whose value begins at offset `start`, by writing the value's
+ * length in front of it. The value is moved if the length needs more than one byte. */
 void order_field_end(struct buf *out, size_t start)
 {
     size_t len = out->len - start, extra = 0;

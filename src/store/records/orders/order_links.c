@@ -213,6 +213,7 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
     update_extra_arrays(s, slot, o, true);
 }
 
+/* Unlinks an order from the lists of its events, of its customer and of all orders. */
 void lists_remove(struct store *s, uint32_t slot, const struct order *o)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);

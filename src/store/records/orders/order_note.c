@@ -1,8 +1,8 @@
 /* Reads the fields of orders from before feature level 3, and migrates those orders.
  *
- * Such an order keeps its charges, codes, refunds, check-ins and booking time in its note, a JSON
- * object in the key-value data. This file converts between notes and typed fields, so that no other
- * code depends on the JSON form. The leader does the conversion and logs the result.
+ * An order in the old format keeps its charges, codes, refunds, check-ins and booking time in its
+ * note, a JSON object in the key-value data. This file converts between notes and typed fields, so
+ * that no other code depends on the JSON form. The leader does the conversion and logs the result.
  *
  * Policies can write to a note. Members that are unknown or malformed are therefore kept in the
  * field ORDER_NOTE_REST. */
@@ -36,14 +36,15 @@ struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
 
 /* ---- From a note to fields ---- */
 
-/* A row that is being read from JSON. The scanner reuses its memory, so the texts are copied. */
+/* A record of an order field that is being read from JSON. The scanner reuses its memory, so the
+ * texts are copied. */
 struct parsed_row {
     enum order_field tag;
     struct order_row row;
     struct buf texts[ORDER_COLUMNS_MAX];
 };
 
-/* Sets a text column of a row to a copy of `text`. */
+/* Sets a text column of an order field's record to a copy of `text`. */
 static void set_text(struct parsed_row *p, unsigned column, struct span text)
 {
     buf_clear(&p->texts[column]);
@@ -135,8 +136,8 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
 }
 
-/* Converts one member of an order's legacy JSON note to rows of the field `tag`, and appends them
- * to `out`. Appends nothing and returns false if the member is malformed. */
+/* Converts one member of an order's legacy JSON note to records of the field `tag`, and appends
+ * them to `out`. Appends nothing and returns false if the member is malformed. */
 static bool convert_member(struct span json, enum order_field tag, struct buf *out)
 {
     struct parsed_row p = { .tag = tag };

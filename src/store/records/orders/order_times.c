@@ -45,6 +45,7 @@ static void set_position(void *context, const void *item, size_t at)
 static const struct heap_rules by_time = { sizeof(struct heap_entry), entry_is_earlier,
                                            set_position };
 
+/* Makes room for one more entry in a heap of orders. Returns false if memory runs out. */
 bool heap_reserve(struct store *s, struct heap *h)
 {
     if (h->len < h->cap) {
@@ -64,6 +65,7 @@ bool heap_reserve(struct store *s, struct heap *h)
     return true;
 }
 
+/* Inserts the order in `slot` into a heap that is sorted by time. Call heap_reserve() first. */
 void heap_insert(struct store *s, struct heap *h, uint32_t slot)
 {
     ASSERT(h->len < h->cap);
@@ -85,6 +87,7 @@ void heap_remove(struct store *s, struct heap *h, uint32_t slot)
     }
 }
 
+/* Frees the entries of a heap of orders. */
 void heap_close(struct store *s, struct heap *h)
 {
     slab_free(&s->slab, h->entries, sizeof *h->entries * h->cap);

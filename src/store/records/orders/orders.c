@@ -15,11 +15,13 @@
 
 static const char *const status_names[] = { "held", "booked", "released", "cancelled", "expired" };
 
+/* Returns the name of an order status, such as "held", or "unknown". */
 const char *order_status_name(int status)
 {
     return status >= ORDER_HELD && status <= ORDER_EXPIRED ? status_names[status] : "unknown";
 }
 
+/* Returns the order status with this name, or -1. */
 int order_status_parse(struct span name)
 {
     for (int i = ORDER_HELD; i <= ORDER_EXPIRED; i++) {
@@ -40,6 +42,7 @@ static uint64_t order_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(arg, n)->chain; }
 
+/* Creates the store's pool and hash table of orders. Returns false if memory runs out. */
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
@@ -48,11 +51,13 @@ bool orders_init(struct store *s)
 
 static uint16_t tag_of_hash(uint64_t hash) { return (uint16_t)(hash >> 48); }
 
+/* Adds the hash bucket of an order ID to the addresses to prefetch into the CPU cache. */
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list)
 {
     table_prefetch(&s->orders, id_hash(id), list);
 }
 
+/* Returns the slot (the index in s->records) of the order with this ID, or 0 if there is none. */
 uint32_t order_find(const struct store *s, struct span id)
 {
     if (s->changed_last != 0 && span_eq(order_id(record_at(s, s->changed_last)->v), id)) {
@@ -69,6 +74,7 @@ uint32_t order_find(const struct store *s, struct span id)
     return 0;
 }
 
+/* Returns the current version of the order with this ID, or NULL. */
 const struct order *store_order(const struct store *s, struct span id)
 {
     uint32_t slot = order_find(s, id);
@@ -80,6 +86,7 @@ static size_t version_bytes(uint32_t places, size_t text_len)
     return sizeof(struct order) + sizeof(struct place) * places + text_len;
 }
 
+/* Returns the allocated size of an order, including its places, ID, metadata and fields. */
 size_t order_bytes(const struct order *o)
 {
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
@@ -139,6 +146,7 @@ uint32_t order_slot(struct store *s)
     return slot;
 }
 
+/* Frees one version of an order and releases its reference to the customer. `o` may be NULL. */
 void order_free(struct store *s, struct order *o)
 {
     if (o != NULL) {
@@ -147,6 +155,7 @@ void order_free(struct store *s, struct order *o)
     }
 }
 
+/* Returns the contribution of an order to the store digest. */
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
     uint64_t h = hash64(o, offsetof(struct order, customer));
