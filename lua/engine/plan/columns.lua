@@ -121,6 +121,7 @@ local function role_of(name)
             end
         end
     end
+    -- A final remark in parentheses is ignored, as in "Price (EUR)".
     local without_remark = name:match "^(.-%S)%s*%b()$"
     if without_remark then return role_of(without_remark) end
 end

@@ -83,12 +83,14 @@ function M.looks_typed(lines)
     local typed, labels = false, 0
     for i = 1, math.min(#lines, SAMPLE_LINES) do
         local line = lines[i]
+        -- A typed line such as "A: 1,2,3" was split at its commas into the cells "A: 1", "2" and "3".
         typed = typed or #line > 1 and line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
         for column, cell in ipairs(line) do
             for _, token in ipairs(cell:find "%d" and #cell < 200 and seat_numbers.tokenize(cell) or {}) do
                 local run = seat_numbers.item(token)
                 typed = typed or run ~= nil and run.first ~= nil
             end
+            -- Adjacent cells such as "3-1" and "3-2" are seat labels of row 3, not ranges.
             local row = cell:match "^(%d+%-)%d+$"
             if row and row == (line[column + 1] or ""):match "^(%d+%-)%d+$" then labels = labels + 1 end
         end

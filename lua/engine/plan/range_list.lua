@@ -67,6 +67,7 @@ end
 --- each block of marks (nil for fewer than three seats), and the index of the first mark token.
 local function marked_runs(tokens)
     local i, blocks, runs, count = #tokens, {}, {}, 0
+    -- Skip back over marks such as "xxx" or "xx_xx", and over a single "_", "." or "|".
     while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
     if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
     local drawing = table.concat(tokens, " ", i + 1)
@@ -149,6 +150,7 @@ local function read_name(text, tokens, start, run, line, notes)
     else
         names, first = row_names(tokens, last, line, notes)
         local row = tokens[last]
+        -- In "A Stalls", the row name comes before the section instead of after it.
         local is_swapped = first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$"
         if not row:find "^[%w\128-\255][^?#]*$" or #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
             or is_swapped and row:find "^%l" then
@@ -166,6 +168,7 @@ local function read_name(text, tokens, start, run, line, notes)
     if parts[#parts] == "-" then parts[#parts] = nil end
     if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end -- a bullet
     local section = table.concat(parts, " ")
+    -- Text such as "1-12", "A?", "#REF" or a date is a misread list of seats.
     if section:find "%d%s*%-%s*%d" or section:find "?" or section:find "#%u"
         or section:find "^%d" and words.is_date(section) then
         reject(line, nil, LINE_HINT, "%s is not the name of a section", quote(section))
@@ -325,6 +328,7 @@ local function plain_line_reader(notes)
     end)
     local cleaned = words.memo(words.clean)
     return function(text, line, section)
+        -- "A 1-12" or "B2: 1-6, 8-12"
         local name, seats = text:match "^(%u?%u?%d*):? (%d+%-%d[%d%-, ]*)$"
         local parts = name and name ~= "" and parts_of[seats]
         return parts and { build_row(name, cleaned[section], parts, line, notes) } or nil

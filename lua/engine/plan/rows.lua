@@ -23,6 +23,7 @@ Rows.__index = Rows
 --- Returns the class of a seat number, such as "plain" or "letter". A number whose class is rare in its plan is
 --- probably a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
 local function shape_of(number)
+    -- Examples: "12" is plain, "45292" serial, "C" letter, "12A" suffix, "A12" prefix and "L-2.1" unusual.
     if number:find "^%d+$" then return number:find "^4%d%d%d%d$" and "serial" or "plain" end
     return number:find "^%a$" and "letter" or number:find "^%d+%-?%a+$" and "suffix"
         or number:find "^%a+%-?%d+$" and "prefix" or "unusual"

@@ -40,6 +40,7 @@ function M.plain_number(text)
     if text:find "\239\188" then
         text = text:gsub("\239\188([\144-\153])", function(byte) return byte:byte() - 144 end)
     end
+    -- "1.2E+01"
     local number = text:find "^%d+%.?%d*[eE]%+%d+$" and math.tointeger(tonumber(text))
     return number and tostring(number) or text:match "^(%d+)%.0+$" or text
 end
@@ -104,15 +105,20 @@ end
 
 --- Parses a token such as "1-12", "A1-A6", "1A-1F" or "A-F" into a range, or returns nil.
 local function parse_range(token)
+    -- "1-12"
     local first, last = token:match "^(%d+)%-(%d+)$"
     if first then return number_range(token, first, last) end
     local row, again
+    -- "A1-A6" or "A-1-A-6". Both ends must name the same row.
     row, first, again, last = token:match("^(" .. LETTERS .. ")%-?(%d+)%-(" .. LETTERS .. ")%-?(%d+)$")
     if row then return words.fold(row) == words.fold(again) and number_range(token, first, last, row) or nil end
+    -- "A1-6"
     row, first, last = token:match("^(" .. LETTERS .. ")(%d+)%-(%d+)$")
     if row then return number_range(token, first, last, row) end
+    -- "1A-1F" or "1A-F", where the number is the row and the letters are the seats
     row, first, again, last = token:match "^(%d+)(%u)%-(%d*)(%u)$"
     if row then return (again == "" or again == row) and letter_range(token, first, last, row) or nil end
+    -- "A-F"
     first, last = token:match "^(%u)%-(%u)$"
     return first and letter_range(token, first, last) or nil
 end
@@ -122,15 +128,19 @@ end
 ---@return SeatRun|nil
 function M.item(token)
     if not token or #token > 64 then return nil end
+    -- A seat number: "12", "12.0" (from a spreadsheet), "12A", "12-A" or "12bis".
     local number = token:match "^%d+$" or token:match "^(%d+)%.0+$" or token:match "^%d+%-?%a$"
         or token:match "^%d+bis$"
     if number then return { text = token, number = number } end
+    -- A seat with a letter instead of a number: "C".
     if token:find "^%a$" then return { text = token, number = token, letters = true } end
     local run = parse_range(token)
     if run or not token:find "%d" or words.is_date(token) then return run end
     local row
+    -- A row and a seat number: "A12", "A-12" or "A12b".
     row, number = token:match("^(" .. LETTERS .. ")%-?(%d+%a?)$")
     if row then return { text = token, number = number, row = row } end
+    -- Any other name with a digit, such as "L-2.1", unless it ends like a range, as "L.1-6" does.
     if token:find "^[%a\128-\255][%w_%.%-\128-\255]*%w$" and not token:find "%d%-%a*%d+$" then
         return { text = token, number = token, unusual = true }
     end
@@ -250,6 +260,7 @@ end
 ---@return string[]|nil
 function M.row_range(text)
     local tokens = M.tokenize(text)
+    -- "A-F" or "1-20"
     local first, last = (#tokens == 1 and tokens[1] or ""):match "^(%w+)%-(%w+)$"
     if not first or not words.is_row_name(first) or not words.is_row_name(last) then return nil end
     if first:find "%d" or last:find "%d" then

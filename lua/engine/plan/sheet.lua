@@ -96,6 +96,7 @@ function Reader:category(line)
     end
     table_lines.check_cell(line, column, "category")
     if #text > 128 then reject(line, column, "write at most 128 bytes", "the category %s is too long", quote(text)) end
+    -- A category such as "8-12" is probably the rest of an unquoted list of seats, as in 1-6,8-12.
     if text:find "^%d+%-%d+$" and #line > #self.layout.names and self.layout.header > 0 then
         reject(line, column, 'put a list of seats in quotes, as in "1-6, 8-12"',
             "the line has more cells than the header")
@@ -116,6 +117,7 @@ end
 function Reader:coordinate(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
+    -- "12", "-3.5", "3,5" or "1.2E+03"
     local number = text:find "^[%-+]?%d*[%.,]?%d+[eE]?[+-]?%d*$" and tonumber((text:gsub(",", ".")))
     if not number or math.abs(number) > 1e30 then
         reject(line, self.at[role], "write a number such as 1.5 or 1,5", "%s is %s, which is not a number", role,
@@ -161,6 +163,7 @@ end
 
 --- Splits a whole label such as "Stalls-A12" or "Row 3 Seat 7" into its section, row and number.
 local function split_label(text)
+    -- "12A" or "12-A", where the number is the row and the letter is the seat
     local row, number = text:match "^(%d+)%-?(%a)$"
     if row then return { text = text, row = row, number = number, label = text } end
     local prefix = text:match "^(.*%D)%d+$"
@@ -191,6 +194,7 @@ end
 --- Returns the number of seats that a cell gives, such as "12" or "12 seats", or rejects the plan.
 function Reader:count_in(line, column)
     local text = whole_number(line[column] or "")
+    -- "20" or "20 seats"
     local digits, unit = text:match "^(%d+)%s*(%D*)$"
     local count = digits and #digits < 10 and (unit == "" or words.SEAT[words.fold(unit)]) and tonumber(digits)
     if not count or count < 1 then
@@ -216,6 +220,7 @@ function Reader:range_text(line)
     end
     local first, last = whole_number(line[at.first] or "1"), whole_number(line[at.last] or "")
     if last ~= "" then return first .. "-" .. last end
+    -- "101" or "A1", with at most nine digits
     local prefix, digits = first:match "^(%D*)(%d%d?%d?%d?%d?%d?%d?%d?%d?)$"
     if not digits then reject(line, at.first, SEAT_HINT, "%s is not a seat number", quote(first)) end
     local step = self:numbering(line) ~= "" and 2 or 1
@@ -353,6 +358,7 @@ function Reader:read_seats(line)
         for i, entry in ipairs(entries) do runs[i] = entry.run end
         self.is_drawn = #runs > 1 or runs[1] and runs[1].first ~= nil
         if #runs == 0 then return self.notes:note(line, nil, "row %s has no seats and was ignored", quote(row_text)) end
+        -- "Row A" becomes "A".
         local word, name = row_text:match "^(%S+)%s+(%S+)$"
         if word and words.ROW[words.fold(word)] then row_text = name end
         if row_text == "" and not self.has_rows and not runs[1].row then row_text = self:unnamed_row(line, section) end
@@ -427,6 +433,7 @@ function Reader:has_one_number_each(data, column, key_of)
     for _, line in ipairs(data) do
         local text = whole_number(line[column] or "")
         if text ~= "" and not self:is_area(line) then
+            -- `unit` is "" for "20", and "seats" for "20 seats".
             local key, unit = key_of(self, line), text:match "^%d+%s*(%D*)$"
             if seen[key] or not unit or unit ~= "" and not words.SEAT[words.fold(unit)] then return false end
             seen[key], found = true, true
@@ -445,6 +452,7 @@ function Reader:find_label_form(data, cells)
             local text, row = line[column], line[self.row_column]
             if not text then break end
             if text:find "%d" then
+                -- `number` is "12" for "12A", and `prefix` is "A3" for "A3-7".
                 local number, prefix = text:match "^(%d+)%a$", text:match "^(.*%d)%-%d+$"
                 lettered = lettered and number and (not row or whole_number(row) == number)
                 dashed = dashed and prefix and (not row or prefix:sub(-#row) == row)

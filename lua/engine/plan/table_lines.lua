@@ -96,6 +96,7 @@ end
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
     local kind, name = words.classify(text)
+    -- Text that starts with a word of four or more letters, as in "Stalls 1-12", is not taken for a row.
     if kind == "row" and not text:find "^%a%a%a%a+%s" or column == at.row and #text <= 2 and kind ~= "rule" then
         report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
     elseif (kind == "section" or kind == "title") and not is_last and (not at.section or column == at.section) then
@@ -109,6 +110,7 @@ end
 local function is_lone_seat(line, column, layout)
     local at, text = layout.at, line[column]
     if layout.cells then
+        -- A cell such as "12", "A1" or "#1" may be a seat, but one with three letters in sequence is not.
         return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
             and words.classify(text) ~= "comment"
     end

@@ -30,6 +30,7 @@ end
 local function note_spellings(uses, kind, notes)
     local by_key, by_variant = {}, {}
     for i, use in ipairs(uses) do
+        -- "Upper Circle", "upper_circle" and "Upper circle." all get the key "uppercircle".
         local key = words.fold(use.name):gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
         local other = by_key[key]
         by_key[key] = other or use

@@ -87,8 +87,10 @@ local function each_word(text) return M.fold(text):gmatch "[%a\128-\255]+" end
 ---@param text string
 ---@return boolean
 function M.is_date(text)
+    -- "1.12.2026", "1/12/26" or "2026-12-01 00:00"
     if text:find "^%d+[%./%-]%d+[%./%-]%d%d+$" or text:find "^%d%d%d%d%-%d%d%-%d%d[ T]" then return true end
     local folded = M.fold(text)
+    -- "1-Dec", "1. Dez 2026" or "Jan-12"
     local month = folded:match "^%d%d?[%-%./ ]+(%a+)[%-%./ %d]*$" or folded:match "^(%a+)[%-%./ ]+%d[%-, %d]*$"
     return MONTHS[month or ""] == true
 end
@@ -97,6 +99,7 @@ end
 ---@param text string
 ---@return boolean
 function M.is_error(text)
+    -- "#DIV/0!" or "#NAME?", "#N/A" or "#NV", "###", and "Err:502"
     return text:find "^#[%u/%d]+[!?]$" ~= nil or text:find "^#N/?[AVD]$" ~= nil or text:find "^###+$" ~= nil
         or text:find "^Err:%d+$" ~= nil
 end
@@ -122,8 +125,9 @@ function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d
 --- Classifies a line without seats.
 ---@param text string trimmed and not empty
 ---@return "rule"|"total"|"comment"|"row"|"section"|"title" kind "rule" is a drawn line. "row" is a row whose seats
----cannot be read. "section" clearly names a section. "title" is any other text that may name one.
----@return string name the text without its decoration
+---cannot be read. "section" is a section's name, recognized by a final colon or by a word such as "balcony".
+---"title" is any other text, which may be a section's name or only a heading.
+---@return string name the text without surrounding marks: "Stalls" for "== Stalls ==" or "Stalls:"
 function M.classify(text)
     local plain = text:gsub("\u{2500}", "-"):gsub("\u{2550}", "="):gsub("\u{2014}", "-")
     if not plain:find "[%w?\128-\255]" then return "rule", text end
@@ -140,6 +144,7 @@ function M.classify(text)
     if count == 1 and not name:find "%d" and (STAGE[first] or M.ROW[first] and first ~= "rang") then
         return "comment", name
     end
+    -- A range such as "1-12", a question mark, an error such as "#REF!" or a date indicates unreadable seats.
     if name:find "%d%s*%-%s*%d" or name:find "?" or name:find "#%u" or M.is_date(name) then return "row", name end
     local starts_as_row = M.is_row_name(name:match "^([^%s:;,]+)[%s:;,]" or "") or M.ROW[first]
     if known and (not (starts_as_row and name:find "%s.*%d") or first == "rang") then

@@ -143,6 +143,7 @@ local function read_string(next_event, parent)
             break
         end
     end
+    -- XLSX escapes characters by their code, as in "_x000D_".
     return words.trim((table.concat(parts):gsub("_x(%x%x%x%x)_", function(hex)
         local code = tonumber(hex, 16)
         return (code < 0xd800 or code > 0xdfff) and utf8.char(code) or nil
@@ -170,7 +171,9 @@ local function format_kind(id, code)
             or id >= 71 and id <= 81) and "date"
     end
     if #code > 255 then return false end
+    -- A format such as "000" pads numbers with zeros.
     if code:find "^00+$" then return math.min(#code, 15) end
+    -- Remove quoted text, escaped characters and parts such as "[Red]", whose letters are not date symbols.
     local symbols = code:gsub('"[^"]*"', ""):gsub("[\\_%*].", ""):gsub("%[[^%]]*%]", "")
     return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
 end
@@ -207,6 +210,7 @@ end
 
 --- Converts a reference such as "B3" to its column and line.
 local function cell_position(reference)
+    -- "B3" or "$B$3"
     local letters, digits = reference:match "^%$?(%u%u?%u?)%$?(%d+)$"
     if not letters then zip.damaged("%s is not a cell", report.quote(reference)) end
     local column = 0
