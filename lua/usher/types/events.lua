@@ -79,8 +79,8 @@ function Event:tables(options) end
 function Event:sections() end
 
 --- Picks one representative place for each category, for example to look up its price. The representative is the
---- category's first free seat. If no seat is free, it is the first seat, and if the category has no seats, it is a
---- standing area.
+--- category's first free seat. If no seat is free, the representative is the category's first seat. A category
+--- without seats is represented by a standing area.
 ---@return (Seat|Area)[] samples One seat or area per category.
 function Event:samples() end
 
