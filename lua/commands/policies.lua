@@ -4,7 +4,7 @@ local audit = require "engine.audit"
 
 local VERSIONS_STORED = 16
 
---- Returns a table from file names to text. `source` is such a table as JSON, or the text of a single policy.lua.
+--- Returns a table from file names to text. `source` is that table as JSON, or the text of a single policy.lua.
 local function files_of(source)
     if not source:find("^%s*{") then return { ["policy.lua"] = source } end
     local files, message = json.decode(source)
@@ -172,7 +172,7 @@ end
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 
--- Modules that releases before 0.3.0 lack and do not need. On such a node, a copied command replaces the module with
+-- Modules that releases before 0.3.0 lack and do not need. On an old node, a copied command replaces the module with
 -- functions that do nothing.
 local OPTIONAL_MODULES = { audit = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'

@@ -6,7 +6,7 @@ local price_lists = require "engine.price_lists"
 local M = {}
 
 --- Prices an order of one ticket of the type `kind`. Returns the order's total, the ticket's own price and the order's
---- charges, or nothing if the policy does not sell such a ticket.
+--- charges, or nothing if the policy does not sell that ticket type.
 local function quote(tx, place, kind)
     local granted, total, price, list = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
         seats = { { [place.seat and "seat" or "area"] = place, type = kind } } }

@@ -117,7 +117,7 @@ local function new_tx(record)
 end
 
 --- Returns a deep copy of one field of the booking request that rules evaluate. An entry for a suggested alternative
---- seat inherits that seat's fields through a metatable, and its copy does the same.
+--- seat inherits that seat's fields through a metatable, and the copy also inherits them.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}

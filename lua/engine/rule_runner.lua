@@ -559,7 +559,8 @@ function M.alternative(tx, ask, denial)
         if allowed(tx, ask, seats) then return propose(denial, seat_arguments(ask, seats)) end
     end
     denial.hint = denial.hint or denial.otherwise
-    -- Confirming an expired hold can only take its original seats, so there is no alternative.
+    -- Do not search for other seats in three cases: the request adds no seats (`ask.gains` is empty), it is a swap, or
+    -- it confirms an expired hold ("take" with an existing order), which can only get its original seats back.
     if #ask.gains == 0 or ask.exchange or ask.verb == "take" and ask.order then return end
     if numbered then
         local seats = search_venue(tx, ask)

@@ -47,8 +47,8 @@ function M.is_address(text)
     return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
 end
 
---- Converts an address to the form { name =, address = }. The input may be "a@b", "Name <a@b>" or such a table. Returns
---- nil if the address is invalid.
+--- Converts an address to the form { name =, address = }. The input may be "a@b", "Name <a@b>" or a table in that form.
+--- Returns nil if the address is invalid.
 ---@param value string|MailAddress
 ---@return MailAddress?
 function M.mailbox(value)

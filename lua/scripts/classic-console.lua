@@ -38,13 +38,14 @@ local function add_showtime(ctx, req)
     return ("Showtime %s added: %d seats; next: get-state %s"):format(req.showtime, event.counts.free, req.showtime)
 end
 
+--- Removes a showtime's event, and returns a confirmation text.
 local function remove_showtime(ctx, req)
     local done, message, code, hint = write(ctx, "remove_event", { req.showtime })
     if not done then return nil, message, code, hint end
     return ("Showtime %s removed"):format(req.showtime)
 end
 
---- Returns a table of all events, in the terms of a cinema.
+--- Returns a table that lists every event as a showtime.
 local function get_showtimes()
     local list = json.list()
     for event in usher.each("events") do
@@ -92,6 +93,7 @@ local function get_logs(_, req)
     return table.concat(lines, "\n")
 end
 
+--- Returns the newest log entries as data, without formatting them.
 local function get_raw_logs(_, req) return usher.log { limit = req.count } end
 
 --- Returns the node's status with the field names that the older console used.

@@ -16,7 +16,7 @@ local request = script.arguments {
     },
 }
 
---- Returns the `add-event` command for a row, or nil and the problem.
+--- Returns the `add-event` command for one row of the input file, or nil and an error message.
 local function command_of(row)
     local chart, attributes = row.chart or request.chart, { zone = request.zone }
     if not chart then return nil, "no chart is given; add a column `chart`, or use --chart" end

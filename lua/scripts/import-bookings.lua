@@ -20,7 +20,7 @@ local request = script.arguments {
 
 local events, started = {}, now()
 
---- Returns the `book` command for a row, or nil and the problem.
+--- Returns the `book` command for one row of the input file, or nil and an error message.
 local function command_of(row)
     local event, problem = events[row.event], nil
     if not event then event, problem = usher.call("event", "--", row.event) end

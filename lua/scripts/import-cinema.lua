@@ -14,6 +14,7 @@ end
 local cinema, why = json.decode(arg[1])
 if type(cinema) ~= "table" then return nil, "the cinema file is not valid JSON: " .. tostring(why), "BADARG" end
 
+-- For "2026-05-01+03:00", `first` is the date for the earliest showtime. Both are nil if no date was given.
 local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%d)$"
 local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
@@ -21,7 +22,8 @@ local added, kept, booked, lapsed = 0, 0, 0, 0
 --- Converts an ID to text. Some programs write the ID 1 as 1.0.
 local function id_of(value) return tostring(value ~= nil and math.tointeger(value) or value) end
 
---- Counts the result of an add command, and returns whether the object is new. An existing object is left unchanged.
+--- Takes the results of an add command, and counts the chart or event `what` as added or as already existing.
+--- Returns true if it was added. Raises an error if the command failed for any other reason.
 local function is_new(what, made, message, code, hint)
     if made then
         added = added + 1
@@ -33,6 +35,7 @@ local function is_new(what, made, message, code, hint)
     return made ~= nil
 end
 
+--- Stops the import with a BADARG error.
 local function reject(message, hint) error({ message = message, code = "BADARG", hint = hint }, 0) end
 
 --- Returns the event attribute `start` for a showtime, or rejects an invalid time. A local time is converted from the
@@ -100,8 +103,10 @@ local function import()
     for _, movie in ipairs(cinema.movies or {}) do movies[id_of(movie.id)] = movie end
     for _, theater in ipairs(cinema.theaters or {}) do
         local id = "theater-" .. id_of(theater.id)
+        -- is_new() is called here only to count the chart in the summary, or to raise an error if adding it failed.
         is_new(id, usher.add_chart { id = id, plan = theater.seats })
     end
+    -- `first` is the date from the command line, if any, to which the earliest showtime is shifted.
     if first then move_showtimes(cinema.showtimes or {}) end
     for _, showtime in ipairs(cinema.showtimes or {}) do
         add_showtime(showtime, movies[id_of(showtime.movieId)] or {})

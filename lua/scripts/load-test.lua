@@ -30,6 +30,7 @@ for _, order in ipairs(orders) do
 end
 
 table.sort(times)
+--- Returns the p-th percentile of the measured times, or 0 if there are none.
 local function percentile(p) return times[math.max(1, math.ceil(#times * p / 100))] or 0 end
 show { bookings = #orders, seats = #orders * party, per_second = #orders * 1000 // ms,
     p50_ms = percentile(50), p99_ms = percentile(99), most_ms = percentile(100), ended_by = ended_by }

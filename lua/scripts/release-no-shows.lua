@@ -89,6 +89,7 @@ local function has_arrived(cell)
     return MARKS[cell:lower()]
 end
 
+--- Returns the first word of a line, without any opening quote, or nil if there is none.
 local function first_word(line) return trim(line):match '^"?([^%s,;"]+)' end
 
 --- Returns an entry for each row that is not empty. `title` marks rows above the header, which need not be orders.

@@ -46,6 +46,7 @@ for i, row in ipairs(map.rows or {}) do
     name_width = math.max(name_width, #row.row)
 end
 
+--- Indents text so that it is centred on the widest row of the map.
 local function centred(text) return (" "):rep((widest - #text) // 2) .. text end
 
 print((" "):rep(name_width + 2) .. centred("[ STAGE ]"))

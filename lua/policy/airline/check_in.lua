@@ -19,7 +19,7 @@ local function choose_seats(cabin)
         hint = "ask the desk for another flight or cabin" }
 end
 
-local function key_of(place) return place.event.id .. ":" .. place.category end
+local function key_of(place) return place.event.id .. ":" .. place.category end -- Identifies a flight's cabin.
 
 --- Returns the order's passengers without a seat, counted per cabin regardless of their ticket types.
 local function cabins_of(order)

@@ -123,8 +123,8 @@ local function record(ctx, orders, payment, one)
 end
 
 --- Records the chargebacks of a paid attempt, the refunds that staff made in the provider's dashboard, and the refunds
---- that have bounced. After a chargeback or such a refund, the order keeps its seats but has an unpaid balance, which
---- door staff see at check-in.
+--- that have bounced. After a chargeback or a dashboard refund, the order keeps its seats but has an unpaid balance,
+--- which door staff see at check-in.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 ---@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.
