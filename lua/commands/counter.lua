@@ -118,7 +118,7 @@ return {
             DENIED = "A rule rejects the request, or the event is closed.",
             CONFLICT = "The price differs from `--price`, or " .. OLD_NODE .. ".",
         },
-        run = helpers.overridable(sell),
+        run = helpers.overridable and helpers.overridable(sell) or sell, -- An older `lua` folder lacks the function.
     },
     command {
         name = "collect", group = "orders", kind = "transaction", access = "operator",

@@ -109,7 +109,7 @@ return {
             DENIED = "A rule rejects the request, or the event is closed.",
             CONFLICT = "Contact details were given while a node runs a version before 0.3.0.",
         },
-        run = helpers.overridable(reserve),
+        run = helpers.overridable and helpers.overridable(reserve) or reserve, -- An older `lua` folder lacks it.
     },
     command {
         name = "cancel-orders", group = "events", kind = "transaction", access = "operator",

@@ -264,7 +264,7 @@ describe("the examples of subcommands", function()
         process.wait_for("the node serves", 30, function()
             return process.run(shell("usher event 1 --linearizable", dir, address)) == 0
         end)
-        run("console", "run", "plan import", "bench")
+        run("console", "run", "plan import", "policy requests", "policy debug", "bench")
         must_run("usher backup monday.usher", dir, address)
         node:terminate()
         assert.equal(0, node:wait(20))

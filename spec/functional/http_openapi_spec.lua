@@ -355,7 +355,7 @@ describe("/openapi.json", function()
 
     it("is summarized in /llms.txt", function()
         local _, text = web:get(1, "/llms.txt")
-        assert.truthy(text:find("- `hold` event customer seats[] ttl? code[]? metadata? answers?:", 1, true), text)
+        assert.truthy(text:find("- `hold` event customer seats[] ttl? code[]? metadata? answers? override?:", 1, true), text)
         assert.is_nil(text:find("- `exit`", 1, true))
     end)
 

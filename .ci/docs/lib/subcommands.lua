@@ -117,6 +117,32 @@ return {
         example = "usher policy check mine",
     },
     {
+        name = "policy requests", since = "0.3.0",
+        usage = "policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N]",
+        description = "Lists recent requests, so that you can [debug](../guides/debug-policy.md) one of them.",
+        options = {
+            { "TEXT", "List only requests that contain this text." },
+            { "--rejected", "List only rejected requests." },
+            { "--since T", "The start of the period, as an age such as `15m` or a time in UTC." },
+            { "--until T", "The end of the period, in the same form." },
+            { "--last N", "The most requests to list." },
+        },
+        example = "usher policy requests --rejected --since 2d",
+    },
+    {
+        name = "policy debug", since = "0.3.0", usage = "policy debug REQUEST | ORDER | COMMAND... | PATH | --dap",
+        description = "Replays a request on a copy of the state, in a [debugger](../guides/debug-policy.md) that reads "
+            .. "its commands from standard input.",
+        options = {
+            { "REQUEST", "A request as `policy requests` lists it." },
+            { "ORDER", "An order, whose request is replayed." },
+            { "COMMAND", "A command line to run against the current state." },
+            { "PATH", "A policy with a failing spec." },
+            { "--dap", "Serve the Debug Adapter Protocol for an editor instead." },
+        },
+        example = "usher policy debug book 1 ann C1 </dev/null",
+    },
+    {
         name = "plugin new", since = "0.3.0", usage = "plugin new FOLDER [--from NAME]",
         description = "Creates a folder with a small working plugin, its specs and the types for editors. It needs no "
             .. "cluster.",
