@@ -346,6 +346,12 @@ describe("/openapi.json", function()
         end
         must { "mkdir", "-p", dir }
         must { "curl", "-sS", web:address(1, "/openapi.json"), "-o", dir .. "/openapi.json" }
+        -- The generator needs minutes for all operations, so it gets every schema but only the paths that are used.
+        must { "node", "-e", [==[
+            const fs = require("node:fs"), document = JSON.parse(fs.readFileSync(process.argv[1]));
+            const used = ["/v1/add-event", "/v1/confirm", "/v1/events/{event}/seats", "/v1/hold"];
+            document.paths = Object.fromEntries(used.map((path) => [path, document.paths[path]]));
+            fs.writeFileSync(process.argv[1], JSON.stringify(document));]==], dir .. "/openapi.json" }
         must { tools .. "/node_modules/.bin/openapi-ts", "-i", dir .. "/openapi.json", "-o", dir .. "/client" }
         must { "cp", "spec/support/generated_client.ts", dir .. "/sell.ts" }
         must { tools .. "/node_modules/.bin/tsc", "--strict", "--target", "es2022", "--module", "commonjs",
@@ -355,7 +361,8 @@ describe("/openapi.json", function()
 
     it("is summarized in /llms.txt", function()
         local _, text = web:get(1, "/llms.txt")
-        assert.truthy(text:find("- `hold` event customer seats[] ttl? code[]? metadata? answers? override?:", 1, true), text)
+        local line = "- `hold` event customer seats[] ttl? code[]? metadata? answers? override?:"
+        assert.truthy(text:find(line, 1, true), text)
         assert.is_nil(text:find("- `exit`", 1, true))
     end)
 
