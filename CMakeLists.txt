@@ -310,7 +310,8 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/debug_adapter spec/functional/replay_window
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
-    spec/functional/language_server
+    spec/functional/language_server spec/functional/membership spec/functional/rehearse
+    spec/unit/plan_property spec/page/staff
     spec/functional/http_rolling spec/functional/jobs_failover spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/payment_proof spec/functional/payment_providers
     spec/functional/payment_sdks spec/functional/plugin_faults spec/functional/quorum
