@@ -2,6 +2,7 @@
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local files = require "spec.support.files"
+local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 local receiver = require "spec.support.receiver"
 local json = require "cjson"
@@ -126,18 +127,22 @@ describe("jobs on a cluster", function()
         for i = 1, 3 do c:must(i, "scripts", "reload") end
         received("post", 1)
         received("new-name", 1)
+        wait_until_empty() -- The reload can interrupt a job, whose repeat must not reach the next test.
     end)
 
     it("of a disabled plugin wait until it is enabled", function()
         local source = ([[return plugin { name = "crm", needs = { http = true },
             jobs = { sync = function(_, job) assert(http { url = "%s/sync", body = { id = job.id } }) end } }]])
         c:must(1, "install-plugin", json.encode { ["plugin.lua"] = source:format(server.url) }, "--yes")
+        plugin_cluster.logged(c, c:leader(), "crm is running")
         c:must(1, "change-plugin", "crm", "disable")
+        plugin_cluster.logged(c, c:leader(), "crm has stopped") -- A node unloads a plugin shortly after the commit.
         local id = c:must(1, "enqueue", "crm/sync").id
         c:must(1, "enqueue", "post", "1")
         received("post", 1)
         wait_for_warning(c:leader(), "crm/sync has no handler")
-        assert.same({ 1, 0 }, { #server.requests, c:must(1, "jobs", "show", id).failures })
+        for _, request in ipairs(server.requests) do assert.not_equal("/sync", request.path) end
+        assert.equal(0, c:must(1, "jobs", "show", id).failures)
         c:must(1, "change-plugin", "crm", "enable")
         assert.equal(id, received("sync", 1)[1].id)
         wait_until_empty()

@@ -131,7 +131,10 @@ describe("WATCH", function()
             repeat until process.now() > deadline
             c:kill(old)
             assert.equal(2, #assert(client:receive(30)))
-            assert.equal(2 * round, client:json("seats", "moving").areas[1].booked)
+            local seats = process.wait_for("the node serves reads again", 20, function()
+                return client:json("seats", "moving")
+            end)
+            assert.equal(2 * round, seats.areas[1].booked)
             c:start(old)
             c:ready()
         end
