@@ -20,7 +20,7 @@ local function sorted_keys(t)
     return keys
 end
 
--- For each of these commands, a response field that holds a time. In other commands, the same name may not be a time.
+-- Maps a command to a field that holds a time in that command's responses only.
 local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.
@@ -33,7 +33,8 @@ local COUNTS = { "free", "held", "booked", "blocked" }
 
 local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
 
---- Formats a seat or standing area as a command argument. If `events` is true, the event's ID is added as a prefix.
+--- Formats a seat or some standing places as a command argument, such as "A1=child" or "FLOOR*3". If `events` is true,
+--- the event's ID is added as a prefix.
 local function word_of(item, events)
     local word = seat_of(item)
     if item.count then word = word .. "*" .. item.count end
@@ -80,15 +81,16 @@ end
 local FIRST = { "command", "was", "now", "order", "event", "rule", "id", "address", "name", "status", "role",
     "leader", "customer", "chart", "seats", "expires_at", "price", "paid", "balance", "refund_owed", "currency" }
 
---- Removes the `more` marker from a truncated list. Returns the rows, and the command that continues the list or nil.
+--- Removes the last row of a list response if that row only marks the list as incomplete. Returns the rows, and the
+--- command that fetches the next page or nil.
 local function rest_of(rows)
     local last = rows[#rows]
     local rest = type(last) == "table" and last.more == true and last.next or nil
     return rest and table.move(rows, 1, #rows - 1, 1, {}) or rows, rest
 end
 
---- Returns `wanted` if it is not empty. Otherwise returns the columns in `always`, followed by all other fields of the
---- rows.
+--- Chooses the columns of a table. If the list `wanted` is not empty, it is the result. Otherwise the columns are those
+--- in `always`, followed by all other fields of the rows.
 ---@param rows table[]
 ---@param wanted? string[]
 ---@param always? string[]

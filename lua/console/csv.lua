@@ -10,9 +10,9 @@ local beside_orders, columns_of = answer_rows.beside_orders, answer_rows.columns
 
 local M = {}
 
---- Returns a true value if text that starts like a spreadsheet formula is harmless: a number, a phone number, or one
---- word such as "@ann". Other programs use such text as IDs and expect it unchanged, and it cannot make a spreadsheet
---- call a function or a program.
+--- Returns a true value if a cell's text is harmless although it starts like a spreadsheet formula. That applies to a
+--- number, a phone number, or one word such as "@ann". Such text cannot call a function, and programs that use it as an
+--- ID need it unchanged.
 local function is_plain(text)
     return tonumber(text) ~= nil or text:find "^%+%d[%d ()./-]*$" or text:find "^[+@-][%w_.@\128-\255-]*$"
 end
@@ -45,7 +45,8 @@ local function json_text(value)
     return "{" .. table.concat(parts, ",") .. "}"
 end
 
---- Formats one value. A list of words or seats is separated by spaces, and anything more deeply nested is JSON.
+--- Formats one value for a CSV cell. A list of strings or seats is joined with spaces. Any other table is encoded as
+--- JSON.
 local function csv_value(context, key, value)
     if type(value) ~= "table" then return cell(context, key, value) end
     if not is_list(value) then return json_text(value) end

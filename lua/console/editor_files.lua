@@ -46,7 +46,8 @@ local function add_declarations(blocks, source)
     end
 end
 
---- Returns the declarations from `blocks` that the annotations in `files` refer to, directly or indirectly.
+--- Returns the text of an annotation file with the classes and aliases that `files` refer to, directly or indirectly.
+--- `blocks` maps each type's name to its declaration.
 local function referenced_declarations(files, blocks)
     local found = {}
     local function follow(text)
@@ -63,7 +64,8 @@ local function referenced_declarations(files, blocks)
     return "---@meta\n\n" .. table.concat(found, "\n\n") .. "\n"
 end
 
---- Returns the contents of the folder .usher.
+--- Returns the annotation files for the hidden folder `.usher` of a user's project, which the Lua language server
+--- reads.
 ---@param kind "policy"|"plugin"|"script"
 ---@param sources table<string, string> The built-in files, by their path below lua/ without the extension.
 ---@param commands table[] The definitions, as the command `commands` lists them.

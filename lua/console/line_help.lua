@@ -104,7 +104,8 @@ M.command_of = command_of
 local OUTPUT = "table|json|lua|csv"
 local COMMON = { request = true, ["min-index"] = true }
 
---- Splits a usage line into a list of positional arguments and a table of options.
+--- Splits a command's usage line into its parts. Returns the text of each positional argument as a list, and the text
+--- of each option, such as "[--ttl DURATION]", by name.
 local function parts_of(definition)
     local positionals, options = {}, {}
     local text, at = definition.usage, #definition.name + 1
@@ -182,8 +183,8 @@ function M.list_rest(row)
     return row.next, after and (after:match "^'(.*)'$" or after)
 end
 
---- Finds the next `@FILE` argument of a command line, at or after position `from`. The results are those of
---- typed_lines.file.
+--- Finds the next `@FILE` argument of a command line, at or after position `from`. Returns the argument and a text
+--- "START END KIND" with its position, or nil. KIND is "id" if the argument may be a literal ID, and otherwise "text".
 function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -221,17 +222,18 @@ local function arguments_of(line)
     return words
 end
 
---- Returns the Lua statement that evaluates a line's `$` arguments, or nil if it has none (see line_values.query).
---- `typed` is "typed" for a line from a terminal.
+--- Returns a Lua statement that prints the values of a command line's expression arguments, such as `$_.order`, or nil
+--- if there are none. `typed` is the string "typed" if the line comes from a terminal.
 function M.values_query(line, typed) return line_values.query(arguments_of(line), typed == "typed") end
 
---- Returns the line with its `$` arguments replaced by `results`, the output of the statement from M.values_query (see
---- line_values.replace).
+--- Replaces a command line's expression arguments, such as `$_.order`, with their values. `results` is what the
+--- statement from M.values_query printed. Returns the new line, or nil and an error message.
 function M.with_values(results, line, typed)
     return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
 end
 
--- The argument types that can never have the value `>`, so that `>` in their position redirects the output.
+-- The argument types for which `>` is never a valid value. A `>` in the position of such an argument therefore
+-- redirects the output.
 local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, time = true }
 
 --- Parses an output redirection, `> FILE LINE` or `COMMAND ARG... > FILE`. Returns the file and the line to run, or
@@ -329,14 +331,15 @@ end
 --- separate several arguments.
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
-    local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S") -- would turn the line into Lua
+    -- Unquoted, such a value right after the command name would make the line look like Lua.
+    local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S")
     if lua or not many and value:find("[%s'\"\\]") and not value:find("^[%[{]") then
         value = '"' .. value:gsub('["\\]', "\\%0") .. '"'
     end
     return (line:gsub("%s+$", "")) .. " " .. value
 end
 
---- Returns "many" if the argument that M.ask() prompts for accepts several words.
+--- Returns "many" if the first missing argument of a command line accepts several values, and otherwise nil.
 function M.asks_many(line)
     local definition = command_of(line)
     local argument = definition and positionals_of(definition)[given(definition, M.words(line), #M.words(line)) + 1]
@@ -356,7 +359,8 @@ local DANGEROUS = {
     drain = { "move leadership and clients away from this node" },
 }
 
---- Returns the confirmation prompt for a dangerous command, with the line's first argument in place of WHAT.
+--- Returns the confirmation prompt for a dangerous command. `danger[1]` describes the command's effect, and the
+--- placeholder WHAT in it is replaced by the command's first argument.
 local function question_of(danger, words)
     local what = "(unspecified)"
     for i = #words, 2, -1 do
@@ -390,7 +394,7 @@ end
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
-    if words[1]:lower():find "install%-plugin$" then return nil end -- Its --yes is an option for the node.
+    if words[1]:lower():find "install%-plugin$" then return nil end -- This command needs to receive --yes itself.
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
     end
@@ -408,9 +412,9 @@ local function has(words, word)
     return false
 end
 
---- Returns what to do before confirming a command that is given as a list of words. "show" means to run the command
---- with --dry-run and show the quorum before and after the change. "none" means to skip the confirmation, because the
---- command is harmless. nil means to confirm as usual.
+--- Decides how to ask for confirmation of a command that is given as a list of words. Returns "show" if the console
+--- should first show a dry run with the effect on the quorum, "none" if the command is harmless and needs no
+--- confirmation, and nil for the usual prompt.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
     if has(words, "--yes") then return nil end
@@ -418,8 +422,8 @@ function M.before_words(words)
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 
---- Returns what to do before confirming a console line: "show" to run it with --dry-run first, "none" to skip the
---- confirmation, or nil to confirm as usual.
+--- Decides how to ask for confirmation of a console line. Returns "show" if the console should first show a dry run,
+--- "none" if no confirmation is needed, and nil for the usual prompt.
 function M.before(line)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -460,8 +464,9 @@ end
 local FORMATS = { table = "aligned columns", json = "as clients receive it", lua = "a Lua table",
     csv = "comma-separated values" }
 
---- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run",
---- "timing", "edit" or "history") and its argument, or nil. For "line", the argument is the line to send instead.
+--- Recognizes a line that the console handles without the node. Returns an action and its argument, or nil. The actions
+--- are "exit", "run", "timing", "edit", "history", "format" (set the output format), "formats" (report an invalid
+--- format) and "line" (send the argument to the node instead of the typed line).
 function M.own(line)
     local plain = line:match("^%s*(.-)%s*$")
     if plain == "exit" or plain == "quit" then return "exit" end
@@ -501,8 +506,8 @@ function M.more() return "...> " end
 
 local LIST_MAX = 120
 
---- Returns the node's completions (`answer`) for the text `typed`, extended for `set output`. The console handles that
---- command itself, so the node cannot complete it.
+--- Adds completions for `set output` to those from the node (`answer`), and returns the result. The console handles
+--- that command itself, so the node cannot complete it. `typed` is the line up to the cursor.
 ---@return { from: integer, items: table[], hint: string? }
 local function with_own(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
@@ -622,7 +627,7 @@ function M.tab(answer, typed, width)
     return "", listing(items, tonumber(width))
 end
 
---- Summarizes a `policy rehearse` report (see lua/console/rehearsal_text.lua).
+--- Summarizes how a new policy would have decided recent requests, from the response of `policy rehearse`.
 M.rehearsal = require("console.rehearsal_text").lines
 
 return M

@@ -16,8 +16,9 @@ local function expression_of(text)
     end
 end
 
---- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. Unless a person
---- `typed` the line, only arguments whose type is in NEVER_TEXT count.
+--- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. If `typed` is false,
+--- the line comes from -c or a pipe. A word then counts only if its argument's type, such as an integer, never has a
+--- value that starts with $.
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do
@@ -29,8 +30,9 @@ local function expressions(words, typed)
     return found
 end
 
---- Returns a Lua statement that prints a JSON list with one entry for each expression, or nil if there are none. The
---- entry is `{value}`, or false if the session has no such variable.
+--- Returns a Lua statement that evaluates the expression arguments among `words`, such as `$_.order`, or nil if there
+--- are none. The statement prints a JSON list with one entry for each: `{ value = ... }`, or false if the expression's
+--- variable does not exist.
 ---@param words LineWord[]
 ---@param typed boolean whether a person typed the line
 ---@return string?
@@ -55,7 +57,8 @@ local function argument_text(value, argument)
     return type(id) == "string" and id or nil
 end
 
---- Returns the quoted arguments for a value, or nil and the reason why it cannot be used.
+--- Converts a Lua value to quoted command-line text for the command argument `argument`. A list may become several
+--- words. Returns nil and a reason if the value does not fit the argument.
 local function arguments_of(value, argument, encode)
     if value == nil then return nil, "is nil" end
     local takes_json = argument.type == "json" or argument.type == "string" and not argument.many
@@ -71,7 +74,8 @@ local function arguments_of(value, argument, encode)
     return table.concat(texts, argument.option and " --" .. argument.name .. " " or " ")
 end
 
---- Returns the line with its expressions replaced, or nil and an error message.
+--- Replaces each expression argument of a line, such as `$_.order`, with its value from `results`. Returns the new
+--- line, or nil and an error message.
 ---@param line string
 ---@param words LineWord[]
 ---@param typed boolean

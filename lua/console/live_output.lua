@@ -9,7 +9,7 @@ local state = {}
 
 function M.reset() state = {} end
 
---- Returns the seats of a map by label.
+--- Returns a table from label to seat for a response of `seats --full`.
 local function find_seats(value)
     local seats = {}
     for _, row in ipairs(value.rows) do
@@ -102,7 +102,8 @@ end
 -- Typical column widths, so that later rows line up with the first.
 local USUAL = { index = 7, term = 4, user = 8, client = 6 }
 
---- Formats a row of a growing list. Columns widen as needed and never shrink.
+--- Formats one row of a table that is streamed row by row, preceded by the header the first time. Columns widen as
+--- needed and never shrink.
 local function row_line(render, context, value, columns)
     local lines, parts = {}, {}
     state.widths = state.widths or {}
@@ -124,7 +125,8 @@ local function row_line(render, context, value, columns)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Returns the text for one frame of a stream, including the final newline.
+--- Formats one message of a streaming command, including the final newline. "live" is an event's initial seat map,
+--- "change" is an update to that map, and "row" is one row of a list.
 ---@param render table the module console.render
 ---@param kind string "live" | "change" | "row"
 function M.frame(render, kind, text, value, columns, context)

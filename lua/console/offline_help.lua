@@ -8,7 +8,8 @@ local M = {}
 ---@field codecs table the module engine.codecs
 ---@field files table<string, string> the source code of the commands `help` and `complete`
 
---- Loads one of the node's command files with a stand-in `node` that has only the definitions.
+--- Loads the node's `help` or `complete` command, so that it can run without a node. The command gets a stub for its
+--- `node` library, which knows only the command definitions.
 local function load_command(source, name)
     local by_name = {}
     for _, definition in ipairs(source.commands) do
@@ -53,8 +54,8 @@ function M.help(source, topic)
     return nil, message, code, hint
 end
 
---- Returns one completion per line, followed by a tab and its description. `answer` is a node's decoded completions, or
---- nil.
+--- Returns the shell completions for `line`, one per line, each followed by a tab and its description. `answer` has the
+--- completions from a node, or is nil if no node responded.
 ---@param source OfflineSource
 ---@param line string the text after `usher `, up to the cursor
 ---@param answer table|nil
@@ -104,6 +105,7 @@ local function command_entry(help, definition)
     return (".TP\n.B %s\n%s\n.nf\n%s\n.fi"):format(troff(usage), troff(summary), troff(rest))
 end
 
+--- Returns the manual page as troff text.
 ---@param source OfflineSource
 ---@param version string
 function M.manual(source, version)

@@ -1,4 +1,5 @@
---- Summarizes a `policy rehearse` report, for `policy deploy` to print.
+--- Summarizes how a new policy would have decided recent requests, from the response of `policy rehearse`.
+--- `policy deploy` prints the summary.
 local M = {}
 
 local EXAMPLES = 3

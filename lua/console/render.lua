@@ -74,7 +74,8 @@ local function wrapped_columns(context, widths)
     if available >= COLUMN_MIN then return { [first] = available, [second] = available } end
 end
 
---- Appends one table row, whose cell texts are `list`, to `lines`. `wrapped` maps each column to wrap to its width.
+--- Appends the lines of one table row to `lines`. `list` has the text of each cell. `wrapped` gives the maximum width
+--- of the columns that must be wrapped, by column number.
 local function row_lines(lines, list, widths, wrapped)
     local broken, height = {}, 1
     for j, available in pairs(wrapped) do
@@ -128,8 +129,9 @@ end
 
 local AREAS = "+ general admission places; `event EVENT` shows each area"
 
---- Merges the counts of standing areas into the seat counts, as in 19+480, because separate columns would not fit on a
---- terminal. Returns the rows and the columns, and also a legend if any row has standing areas.
+--- Merges the counts of standing places into the columns with the seat counts, so that 19 free seats and 480 free
+--- standing places appear as "19+480". Separate columns would not fit on a terminal. Returns the rows, the columns, and
+--- a legend if any row has standing areas.
 local function with_areas(rows, columns)
     local out, names, legend = {}, {}, nil
     for i, row in ipairs(rows) do
@@ -185,8 +187,8 @@ local function has_payment_news(order)
     return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
 end
 
---- Returns the columns without `paid` and `balance`. It keeps them if a row's status and price do not imply their
---- values, or if specific columns were requested in `wanted`.
+--- Removes `paid` and `balance` from the columns if they add no information to any row's status and price. Nothing is
+--- removed if the user requested specific columns (`wanted`).
 local function without_plain_payments(rows, columns, wanted)
     for _, row in ipairs(rows) do
         if has_payment_news(row) or #(wanted or {}) > 0 then return columns end
@@ -212,7 +214,7 @@ local function pairs_table(context, value, wanted)
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local follow = not context.piped and next_of(value)
     if follow then widest = math.max(widest, 4) end
-    local free = value.order and value.price == 0 -- a free order shows no price
+    local free = value.order and value.price == 0 -- The price is hidden for an order that costs nothing.
     local below = {}
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
@@ -278,7 +280,7 @@ local function prose(context, text)
     return table.concat(lines, "\n")
 end
 
---- Removes the price columns if all rows are free orders.
+--- Returns the columns without `price` and `lines` if every row is an order that costs nothing.
 local function without_prices(rows, columns)
     local names = {}
     for _, row in ipairs(rows) do

@@ -39,7 +39,7 @@ local function set_of(list)
     return set
 end
 
---- Returns the character and the colour of a seat.
+--- Returns the character and the ANSI colour code with which a seat is drawn on the seat map.
 local function look(map, seat)
     if map.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
@@ -176,7 +176,7 @@ local function append(lines, more)
     for _, line in ipairs(more) do lines[#lines + 1] = line end
 end
 
---- Appends a line for each area to `lines`.
+--- Appends a line to `lines` for each standing area of the event `value`, with its free, held and booked counts.
 function M.areas(context, value, lines)
     for _, area in ipairs(value.areas or {}) do
         local free = area.capacity - (area.held or 0) - (area.booked or 0)

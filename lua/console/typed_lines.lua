@@ -1,9 +1,10 @@
---- Finds the files that a console line refers to, and pasted lines that must run together. It has no side effects.
+--- Analyzes console input: finds the `@FILE` arguments of a line, and the pasted lines that must run as one Lua chunk.
+--- It has no side effects.
 local M = {}
 
---- Groups pasted lines that start with `local`, because running them separately would lose the variable. Returns the
---- longest run of leading lines that forms one Lua chunk. If its last line is an expression, the chunk returns that
---- value. Returns nil if the first line should run alone.
+--- Joins pasted lines into one Lua statement if the first line declares a `local`, which would be lost if the lines ran
+--- separately. It takes as many leading lines as compile together. If the last of them is an expression, the statement
+--- returns its value. Returns nil if the first line should run alone.
 ---@param text string
 ---@return string? statement, string? bytes the length of the text used, without the final newline
 function M.pasted(text)
@@ -28,7 +29,8 @@ function M.forgotten(line)
     end
 end
 
--- Argument types whose values may start with @. If no such file exists, the word is used literally.
+-- The argument types that are IDs. An ID may start with @, so for these types `@x` is used literally if there is no
+-- file x.
 local IDS = { customer = true, event = true, order = true, seat = true, node = true, chart = true, category = true }
 
 --- Finds the next word that names a file, such as `@hall.csv`.

@@ -92,7 +92,8 @@ local function find_local_copy(adapter, file)
     return false
 end
 
---- Returns the protocol's `Source` for a file.
+--- Describes a file to the editor, as a `Source` of the Debug Adapter Protocol. The result has a path if an identical
+--- local file exists, and otherwise a reference with which the editor requests the text.
 local function source_of(adapter, file)
     if adapter.paths[file] == nil then adapter.paths[file] = find_local_copy(adapter, file) end
     local path = adapter.paths[file]
@@ -205,7 +206,7 @@ function handlers.configurationDone(adapter)
     if on_entry and session:location() then
         queue_event(adapter, "stopped", { reason = "entry", threadId = THREAD, allThreadsStopped = true })
     else
-        session.position = 0 -- A breakpoint may be on the first line.
+        session.position = 0 -- Start before the first step, so that a breakpoint on it is hit.
         move(adapter, "continue")
     end
 end
@@ -232,6 +233,7 @@ local function reference_to(adapter, query)
     return #adapter.references
 end
 
+--- Returns the two groups of variables that the editor shows for a stack frame: locals and upvalues.
 function handlers.scopes(adapter, arguments)
     local function scope(name, hint)
         return { name = name, presentationHint = hint, expensive = false,
@@ -240,6 +242,7 @@ function handlers.scopes(adapter, arguments)
     return { scopes = { scope("Locals", "locals"), scope "Upvalues" } }
 end
 
+--- Lists the variables of a scope, or the members of a table, that an earlier `variablesReference` stands for.
 function handlers.variables(adapter, arguments)
     local query = adapter.references[arguments.variablesReference]
         or text.fail("NOTFOUND", "this variable belongs to an earlier step")
@@ -254,6 +257,7 @@ function handlers.variables(adapter, arguments)
     return { variables = variables }
 end
 
+--- Evaluates an editor's Lua expression in a stack frame. For a table, the result has a reference to its members.
 function handlers.evaluate(adapter, arguments)
     local query = { frame = arguments.frameId or 1, expression = arguments.expression, text = true }
     local value = adapter.session:query(query)
@@ -276,8 +280,8 @@ local function handle(adapter, request)
     return handler(adapter, request.arguments or {})
 end
 
---- Handles requests until the editor disconnects. After `launch`, it continues in a nested call, because a spec's
---- request can only be debugged while that spec runs.
+--- Handles the editor's messages until it disconnects. After `launch`, the loop continues in a recursive call inside
+--- the callback of `adapter.open`, because a spec's request can be debugged only while that spec is running.
 local function serve(adapter)
     for request in read_request do
         if request.command == "launch" and not adapter.session then

@@ -79,8 +79,9 @@ local function report(problem)
     return problem.code == "BADARG" and 2 or 1
 end
 
---- Prepares the request that the options select for debugging, and calls `debug_session` with the session. It then
---- exits the process, because the specs may still be running. It never returns, but it may raise an error.
+--- Starts a debugging session for the request that the options select: one from a failing spec, a recorded one, or a
+--- new command. It calls `debug_session` with the session and then exits the process, so that the remaining specs do
+--- not run. It returns only by raising an error.
 local function open(options, debug_session)
     local function debug_target(target)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)

@@ -1,6 +1,7 @@
 --- The debugger's C functions, from src/policy/trial/replay_lib.c and src/console/programs/venue/policy_debug.c.
 
---- A request from the log or from a leader's file of rejections.
+--- A past request that can be replayed. It comes from the Raft log, or from the file in which a leader records the
+--- requests that it rejected.
 ---@class RecordedRequest
 ---@field id string `INDEX.N` for the Nth request of a log entry, or `INDEX.rN` for a rejection outside the log.
 ---@field index integer
@@ -11,31 +12,33 @@
 ---@field orders string[] The orders that it created.
 ---@field rebuilt boolean Whether the replay has rebuilt the state that the request originally saw.
 
---- Iterates over recorded requests. `run` evaluates the current one and undoes its effects. It returns whether the
---- decision is the recorded one, and then the results of `store:run` (src/policy/trial/house.h). `run_new` runs a
---- command after the last request. `policy` returns the active version, its bundle, the plugins and any load error.
---- `values` returns the JSON text of each stored value whose key has a prefix.
+--- A cursor over recorded requests, which can run them again.
 ---@class Replay
----@field values fun(self: Replay, prefix: string): string[]
 ---@field next fun(self: Replay): RecordedRequest?
+--- Returns the JSON text of each stored value whose key starts with `prefix`.
+---@field values fun(self: Replay, prefix: string): string[]
+--- Runs the current request and undoes its effects. Returns whether the outcome equals the recorded one, followed by
+--- the results of `store:run` (src/policy/trial/house.h).
 ---@field run fun(self: Replay, user: table): boolean, ...
+--- Runs a new command on the state after the last request.
 ---@field run_new fun(self: Replay, words: string[], user: table, now_ms: integer): ...
+--- Returns the active policy's version, its packed files, the plugins and any error from loading.
 ---@field policy fun(self: Replay): integer, string, table[], string?
 
---- `replay` only lists the requests unless it gets a snapshot, which is "" for the empty state. `trace` traces the next
---- request of a replay or of a spec's VM, and the result's `finish` returns a `Trace` as JSON.
----
---- `call` runs a command on the cluster. It returns the JSON response and the downloaded bytes, or nil, code, message
---- and hint. `in_child` calls a function in a forked process and returns the text that it passes to `reply`, or nothing
---- if it ends without a reply. `take_output` returns standard output as a file, and redirects later prints to stderr.
+--- The debugger's functions that are implemented in C.
 ---@class DebuggerNative
+--- Opens a cursor over recorded requests. It can run them only if it gets a snapshot ("" for the empty state).
 ---@field replay fun(log: string, rejections: string, snapshot?: string, zone?: string): Replay
+--- Records the Lua lines that the next request of a replay or a spec's VM runs. `finish` returns a `Trace` as JSON.
 ---@field trace fun(owner: any, builtins?: boolean, stop?: integer, query?: string): { finish: fun(self): string }
 ---@field files fun(bundle?: string): table<string, string>
+--- Runs a command on the cluster. Returns the JSON response and any downloaded bytes, or nil, code, message and hint.
 ---@field call fun(words: string[]): string?, string, string?, string?
+--- Calls `f` in a forked process. Returns the text that `f` passes to `reply`, or nothing if it does not reply.
 ---@field in_child fun(f: fun()): string?
 ---@field reply fun(text: string)
 ---@field read_line fun(prompt: string): string?
+--- Returns standard output as a file, and redirects everything else that is printed to stderr.
 ---@field take_output fun(): file*
 ---@field print_table fun(rows_json: string, columns_json: string): string?, string? Returns an error about -w.
 ---@field absolute_path fun(path: string): string? Returns nil if the file does not exist.

@@ -1,4 +1,4 @@
---- Implements `usher policy requests`, which lists the requests in the replay window.
+--- Implements `usher policy requests`, which lists the recent requests that the debugger can replay.
 local core = require "usher.house"
 local dates = require "engine.dates"
 local native = require "console.debugger.native"
@@ -47,7 +47,8 @@ local function find_requests(downloaded, options)
     return table.move(found, math.max(1, count - last + 1), count, 1, {}), count
 end
 
---- Replays requests as the debugger does, and sets `reproduced`, `rule` and `steps` in each one's row.
+--- Replays the request of each row, and adds three fields to the row: whether the outcome was `reproduced`, the `rule`
+--- that rejected the request, and the number of Lua lines that ran (`steps`).
 local function replay_rows(downloaded, first_index, rows)
     local replay = downloaded:replay_from(first_index)
     local user_named, row_of, left = window.users(replay), {}, #rows

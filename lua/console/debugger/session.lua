@@ -45,7 +45,8 @@ local M = {}
 ---@field line integer
 ---@field condition? string
 
---- Converts the results of `store:run` to an outcome.
+--- Converts the results of running a command (`store:run`) to a table. On success, the second argument is the response
+--- and not an error code. On failure, `fields` has the error's extra JSON members without braces.
 ---@return DebugOutcome
 function M.outcome(ok, code, message, hint, fields)
     if ok then return { response = code } end
@@ -77,7 +78,8 @@ end
 local Session = {}
 Session.__index = Session
 
---- Runs the request in a child process, up to the step `stop` if that is given. Returns the trace and the outcome.
+--- Runs the debugged request in a child process, and returns the trace of executed lines and the outcome. If `stop` is
+--- given, the debugger query `query` is evaluated at that step.
 local function run_traced(session, stop, query)
     local reply = native.in_child(function()
         local trace = native.trace(session.target.owner, session.builtins, stop, query and json.encode(query))
@@ -108,11 +110,12 @@ function Session:result()
     return ("rejected%s: %s"):format(outcome.rule and " by the rule " .. outcome.rule or "", text.error(outcome))
 end
 
---- Returns the step that decided a rejected request, or nil if no line of the policy did.
+--- Returns the number of the trace step at which the policy rejected the request, or nil if no policy line did.
 ---@return integer?
 function Session:decision()
     local outcome = self.outcome
-    if outcome.code == "TAKEN" and not outcome.rule then return nil end -- The rules ran only to find alternative seats.
+    -- If a seat was simply taken, the rules ran only to find alternatives and did not cause the rejection.
+    if outcome.code == "TAKEN" and not outcome.rule then return nil end
     return outcome.code and self.trace.steps[self.trace.decided] and self.trace.decided or nil
 end
 
@@ -237,8 +240,9 @@ end
 local function always() return true end
 local function never() return false end
 local function is_not_deeper(step, from) return step[3] <= from[3] end
---- Returns whether the function of the trace step `from` has returned by `step`. The engine calls one rule after
---- another at the same stack depth, so the start of a new function at that depth also counts.
+--- Returns whether the function that was running at the step `from` has returned by the later `step`. Element 3 of a
+--- step is the stack depth, and element 4 marks a function's first step. A first step at the same depth counts as a
+--- return, because the engine calls one rule after another at that depth.
 local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
 
 --- For each stepping command, its direction through the trace and a function that tests whether to stop at a step.

@@ -27,7 +27,7 @@ end
 --- Runs the specs without their usual output. `subscribe` is called with the busted module before the first test.
 local function run_specs(options, subscribe)
     package.preload["usher.debugger.output"] = function()
-        require "busted.languages.en" -- An output handler loads the texts of busted's own errors.
+        require "busted.languages.en" -- busted relies on the output handler to load its error messages.
         return function()
             return { subscribe = function() subscribe(require "busted") end }
         end
@@ -38,8 +38,9 @@ local function run_specs(options, subscribe)
     runner(options.path, options.is_folder and "folder" or "file")
 end
 
---- Runs the specs in a child process. Returns nil if all pass, and otherwise the first failure's `test`, `message` and
---- `requests`. Each request has its `command`, its `number` among all requests, and whether it `ran_policy`.
+--- Runs the specs in a child process, and returns the first failure, or nil if all pass. A failure has the `test` name,
+--- the `message`, and the `requests` that the test sent. Each request has its `command` line, its `number` in the whole
+--- run, and `ran_policy`, which is true if it ran policy code.
 local function find_failure(options)
     local reply = native.in_child(function()
         local requests, count = json.list(), 0
@@ -68,9 +69,9 @@ local function find_failure(options)
     return json.decode(reply)
 end
 
---- Chooses the request to debug by default, and returns its index. That is the test's last request that ran a line of
---- the policy, or else its last request. It skips dry runs with which the test helpers repeat a request to explain a
---- failure.
+--- Returns the index of the request to debug by default: the failing test's last request that ran policy code, or else
+--- its last request. To explain a failure, the test helpers repeat a request as a dry run. Such a repetition is
+--- skipped.
 local function default_position(requests)
     for position = #requests, 1, -1 do
         local request, before = requests[position], requests[position - 1]

@@ -30,7 +30,7 @@ local LIST_RADIUS = 5
 
 local function show(format, ...) io.stdout:write(text.printable(format:format(...)), "\n") end
 
---- The state of the prompt.
+--- The state of the debugger's command prompt.
 ---@class DebugPrompt
 ---@field session DebugSession
 ---@field frame integer The selected frame, where 1 is the innermost.
@@ -83,6 +83,7 @@ function commands.help() show("%s", HELP) end
 
 function commands.info(prompt) show("%s", table.concat(prompt.session:introduction(), "\n")) end
 
+--- Jumps to the last policy line that ran before the request was rejected.
 function commands.decision(prompt)
     local session = prompt.session
     session.position = session:decision() or text.fail("CONFLICT", "the request was not rejected after a policy line")
@@ -112,17 +113,20 @@ commands["break"] = function(prompt, rest)
     show_breakpoint(session, session:add_breakpoint(file, line, condition))
 end
 
+--- Deletes the breakpoint with the number `rest`, or all breakpoints if `rest` is empty.
 function commands.delete(prompt, rest)
     local removed = prompt.session:remove_breakpoints(function(one) return rest == "" or tostring(one.id) == rest end)
     if removed == 0 and rest ~= "" then text.fail("NOTFOUND", "there is no breakpoint " .. rest) end
 end
 
+--- Prints the call stack, and marks the selected frame.
 function commands.stack(prompt)
     for i, frame in ipairs(prompt.session:query {}.stack) do
         show("%s %d  %s:%d in %s", i == prompt.frame and "=>" or "  ", i, frame.file, frame.line, frame.name)
     end
 end
 
+--- Selects the stack frame with the number `rest`, and prints its current line.
 function commands.frame(prompt, rest)
     local stack = prompt.session:query {}.stack
     local number = math.tointeger(rest)
@@ -145,6 +149,7 @@ function commands.print(prompt, rest)
     show("%s", prompt.session:query { frame = prompt.frame, expression = rest, text = true }.text)
 end
 
+--- Prints the source around the current line, or around the location `rest`.
 function commands.list(prompt, rest)
     local file, line = selected_location(prompt)
     if rest ~= "" then file, line = parse_location(prompt, rest) end

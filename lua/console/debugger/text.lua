@@ -10,7 +10,7 @@ local WORD_CHARACTERS_MAX = 80
 ---@return any nothing It never returns, so that `value or text.fail(...)` has the type of the value.
 function M.fail(code, message, hint) error({ code = code, message = message, hint = hint }, 0) end
 
---- Formats an error of `fail`, a rejection or any other error value as one message.
+--- Formats an error as "CODE message; hint". An error value that is not a table gets the code INTERNAL.
 ---@return string
 function M.error(problem)
     if type(problem) ~= "table" then return "INTERNAL " .. tostring(problem) end

@@ -1,4 +1,6 @@
---- Downloads the recorded requests and the state of the replay window from a node (lua/node/replay_download.lua).
+--- Downloads what the debugger needs to replay requests: a snapshot, the log entries after it, and the rejected
+--- requests. The replay window is the range of recent log entries that a node keeps for this purpose. The node's side
+--- is in lua/node/replay_download.lua.
 local core = require "usher.house"
 local native = require "console.debugger.native"
 local text = require "console.debugger.text"
@@ -16,7 +18,7 @@ function M.call(...)
     return core.json.decode(response), bytes_or_code
 end
 
---- A downloaded part of the replay window.
+--- A range of recent log entries and rejected requests that was downloaded from a node for replaying.
 ---@class ReplayWindow
 ---@field start integer The download contains the log entries after this index.
 ---@field commit integer The index of the node's last entry.
@@ -44,7 +46,7 @@ function M.download(first, last)
     return setmetatable(window, Window)
 end
 
---- Iterates over the requests without rebuilding their states.
+--- Iterates over the downloaded requests. It only lists them, so it needs no snapshot.
 ---@return fun(): RecordedRequest?
 function Window:requests()
     local list = native.replay(self.log, self.rejections)
@@ -65,7 +67,7 @@ function Window:replay_from(index)
     return native.replay(self.log, self.rejections, snapshot, self.zone)
 end
 
---- Returns a warning if some rejections may be missing, and otherwise nil.
+--- Returns a warning if some nodes did not send their records of rejected requests, and otherwise nil.
 ---@return string?
 function Window:warning()
     if self.nodes_missing == 0 then return nil end

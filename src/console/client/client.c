@@ -88,6 +88,8 @@ static bool is_workbook(struct span bytes)
            memmem(bytes.data, bytes.len, "content.xml", 11) != NULL;
 }
 
+/* Reads a file for use as an argument. With TEXT_REFUSE_LEGACY, a binary spreadsheet is converted
+ * to a base64 `data:` URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
@@ -103,6 +105,8 @@ int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct
     return url.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
 }
 
+/* Appends the value of one command-line argument to `out`. For `@FILE`, the value is the file's
+ * text, or that of a built-in file with this path. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {
@@ -166,6 +170,7 @@ bool client_is_listening(const char *address)
     return listens;
 }
 
+/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
 int client_parse_error(const char *line, size_t len, struct error *e)
 {
     size_t word = 0;
@@ -227,7 +232,7 @@ static int check_responds(redisContext *redis, const char *address, struct error
         error_hint(e, "check its log, or use another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
-    /* PING needs no access, so an error means that the node is closing the connection. */
+    /* Any client may send PING, so an error reply means that the node is closing the connection. */
     if (r->type == REDIS_REPLY_ERROR) {
         code = client_parse_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
         e->code = code;
@@ -277,6 +282,8 @@ static int dial_host(const char *host, unsigned port, bool tls, const char *addr
     return code;
 }
 
+/* Connects to one node and logs in. An address without a scheme is tried again with TLS if the node
+ * rejects the unencrypted connection. */
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e)
 {
@@ -406,6 +413,8 @@ int client_outcome_unknown(struct error *e)
     return ERR_UNKNOWN;
 }
 
+/* Finds the option --request among a command's arguments, and adds a hint to `e` that tells the
+ * user to retry with that request ID. */
 void client_hint_retry(struct error *e, size_t argc, const char **texts, const size_t *lens)
 {
     for (size_t i = 0; i < argc; i++) {
@@ -447,6 +456,8 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
     return code;
 }
 
+/* Copies a command's arguments into the two arrays that hiredis expects, and returns their count.
+ * It adds `--request id` unless the command already has a request ID. */
 size_t client_request_args(size_t argc, const struct span *argv, const char *id,
                            const char ***texts, size_t **lens)
 {
@@ -472,6 +483,8 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     return total;
 }
 
+/* Runs one command and appends its response to `json`. After a lost connection or a temporary
+ * error, it resends the command with the same request ID until the timeout. */
 int client_call(struct client *c, size_t argc, const struct span *argv, struct buf *json,
                 struct error *e)
 {

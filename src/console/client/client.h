@@ -40,8 +40,8 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
 /* ---- Streaming (see the console protocol in docs/reference/resp.md) ---- */
 
 struct client_hooks {
-    /* Called for each frame that arrives while a statement runs. `kind` is out, value, progress,
-     * live, change or columns. */
+    /* Called for each message (frame) that the node sends while a statement runs. `kind` is the
+     * type of message, such as "out" for printed text or "progress". See docs/reference/resp.md. */
     void (*output)(void *arg, struct span kind, struct span text, struct span columns);
     /* Called when the user presses Ctrl-C for the n-th time (n >= 2) and the statement is still
      * running. */
@@ -56,9 +56,10 @@ struct client_hooks {
     int wake_fd; /* Descriptor that becomes readable on an interrupt, or -1. */
 };
 
-/* Runs a command like client_call(), and passes the output of a running node command to the hooks.
- * If the connection is lost during a node command, the command is not resent and ERR_UNKNOWN is
- * returned. */
+/* Runs a command like client_call(), and passes any output that arrives before the response to the
+ * hooks. A node command, which runs on one node and not through the log, is never run twice: if its
+ * connection is lost, the result is ERR_UNKNOWN. A streaming command such as `watch` continues on
+ * another node. */
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e);
 
@@ -67,9 +68,9 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
  * number of sessions opened so far. */
 int client_session(struct client *c, struct error *e);
 unsigned client_sessions(const struct client *c);
-/* Runs one console line and returns the status from its `done` frame. A Lua error may fill
- * `traceback`. If the connection is lost, a line with a command is resent to another node with the
- * same request ID, but a line of Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is
+/* Runs one console line, and returns the status that the node reports at its end (0 for success). A
+ * Lua error may fill `traceback`. If the connection is lost, a command is resent to another node
+ * with the same request ID, but Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is
  * reachable or the user stops waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
@@ -92,8 +93,8 @@ bool client_poll(struct client *c, bool ask);
 /* Returns the latest prompt data, a JSON object with node, role, profile and address. It is empty
  * until the first reply arrives. */
 struct span client_prompt(const struct client *c);
-/* Returns how many milliseconds the prompt request of client_poll() has been waiting for its reply,
- * or 0 if none is pending. */
+/* Returns how many milliseconds ago client_poll() asked the node for its status, or 0 if the node
+ * has already replied. */
 uint64_t client_prompt_wait_ms(const struct client *c);
 /* Runs the command `word`, such as `commands`, without arguments on the current node, and appends
  * its response to `json`. It uses a short timeout and does not retry. */
@@ -111,8 +112,9 @@ uint64_t client_now_ms(void);
 
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
-/* Reads a file like text_read(). Command arguments must be UTF-8, so with TEXT_REFUSE_LEGACY a
- * workbook (.xlsx, .ods) becomes a base64 `data:` URL, which the plan reader accepts. */
+/* Reads a file like text_read(). If `legacy` is TEXT_REFUSE_LEGACY, the result must be UTF-8, so a
+ * binary spreadsheet (.xlsx, .ods) is returned as a base64 `data:` URL. `add-chart` accepts such a
+ * URL as a seating plan. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
 /* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and

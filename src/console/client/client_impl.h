@@ -23,13 +23,13 @@ struct client {
     char *user, *password;
     unsigned timeout_ms;
     redisContext *redis; /* The connection, or NULL while disconnected. */
-    bool session;        /* True if USHER.SESSION succeeded on this connection. */
+    bool session;        /* True if a console session is open on this connection. */
     unsigned sessions;   /* Number of sessions opened so far. */
 
-    struct buf prompt;      /* The latest reply to USHER.PROMPT. */
-    unsigned prompts;       /* Number of USHER.PROMPT replies still expected. */
+    struct buf prompt;      /* The node's latest status for the prompt, as JSON. */
+    unsigned prompts;       /* Number of status requests (USHER.PROMPT) not yet answered. */
     uint64_t prompt_ms;     /* Time when the oldest pending USHER.PROMPT was sent. */
-    unsigned stale_streams; /* Number of abandoned streams whose frames must be skipped. */
+    unsigned stale_streams; /* Number of timed-out requests whose late output must be skipped. */
 
     /* The arguments, one per line, that resume the running streaming command (such as `watch`) on
      * another node. Empty if no such command is running. */

@@ -95,7 +95,7 @@ static bool is_last_reply(const redisReply *r)
  * earlier request that timed out. Returns false for any other reply. */
 static bool consume_background_reply(struct client *c, const redisReply *r)
 {
-    /* Streams never contain plain strings. */
+    /* Only the reply to USHER.PROMPT is a plain string. Streamed output comes as arrays. */
     if (c->prompts > 0 && r->type == REDIS_REPLY_STRING) {
         c->prompts--;
         buf_clear(&c->prompt);
@@ -110,8 +110,9 @@ static bool consume_background_reply(struct client *c, const redisReply *r)
     return true;
 }
 
-/* The kind of frame that announces a node command, which runs on the connected node only. Such a
- * command handles its own timeouts, so the client never retries it after an error response. */
+/* The type of the message with which the node announces that a command runs on that node only, and
+ * not through the log. Such a command handles its own timeouts, so the client never retries it
+ * after an error response. */
 #define NODE_COMMAND "node"
 
 struct wait {
@@ -253,8 +254,9 @@ static bool store_resume_frame(struct client *c, struct wait *w, const redisRepl
     return true;
 }
 
-/* Passes frames to the hooks until the `done` frame arrives, and returns its status. Returns -1 if
- * the connection was lost or the user stopped waiting. */
+/* Passes the output of a console line or a script to the hooks until the node sends "done", and
+ * returns the status in that message. Returns -1 if the connection was lost or the user stopped
+ * waiting. */
 static int read_stream(struct client *c, const struct client_hooks *hooks, struct error *e,
                        struct buf *traceback)
 {
@@ -326,6 +328,9 @@ static bool live_node_lost(struct client *c, const struct client_hooks *hooks, i
 
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e);
 
+/* Runs one console line on the node and returns its status, or -1 if no result arrived. After a
+ * lost connection, it resends the line to the next node with the flag "again", which tells that
+ * node that the line may already have run. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback)
 {
@@ -399,9 +404,9 @@ int client_run(struct client *c, const struct client_script *script,
 
 /* ---- Single commands with streamed output ---- */
 
-/* Passes frames to the hooks until the response arrives, and appends it to `json`. Sets *final if
- * the command is a node command, whose errors must not be retried. Returns ERR_IO if the connection
- * was lost. */
+/* Waits for a command's response and appends it to `json`. Output that arrives before the response
+ * is passed to the hooks. Sets *final if an error response must not be retried, which is the case
+ * for a command that runs on the connected node only. Returns ERR_IO if the connection was lost. */
 static int read_response(struct client *c, const struct client_hooks *hooks, bool *final,
                          struct buf *json, struct error *e)
 {
@@ -486,7 +491,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     const char **texts;
     size_t *lens;
     bool final = false;
-    struct buf words = c->resume; /* The new node sends its own resume arguments. */
+    /* Take over the old arguments, so that c->resume can receive newer ones from this node. */
+    struct buf words = c->resume;
     size_t total = resume_args(&words, &texts, &lens);
     buf_init(&c->resume);
     int code = send_args(c, total, texts, lens, e);
@@ -542,6 +548,9 @@ static int resume_console_line(struct client *c, const struct client_hooks *hook
     return code == 0 ? 0 : -1;
 }
 
+/* Runs one command with retries, passes its intermediate output to the hooks, and appends its
+ * response to `json`. After a lost connection, it resends the command as USHER.AGAIN, which tells
+ * the next node that the command may already have run. */
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e)
 {
@@ -604,6 +613,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
 
 int client_fd(const struct client *c) { return c->redis != NULL ? c->redis->fd : -1; }
 
+/* Makes one quick attempt to connect and open a console session. Returns true on success. */
 bool client_reconnect(struct client *c, struct error *e)
 {
     error_clear(e);
@@ -639,16 +649,20 @@ bool client_poll(struct client *c, bool ask)
     return c->redis != NULL;
 }
 
+/* Returns the node's latest status for the console's prompt as JSON, or an empty span. */
 struct span client_prompt(const struct client *c)
 {
     return span_make(c->prompt.data != NULL ? (const char *)c->prompt.data : "", c->prompt.len);
 }
 
+/* Returns how long the pending status request has been unanswered, or 0 if there is none. */
 uint64_t client_prompt_wait_ms(const struct client *c)
 {
     return c->prompts > 0 ? client_now_ms() - c->prompt_ms : 0;
 }
 
+/* Asks the node for the tab completions of `line`, and stores them in `json`. If the node is too
+ * slow, the request is cancelled and its late output is skipped. */
 int client_complete(struct client *c, struct span line, struct buf *json, struct error *e)
 {
     const char *argv[] = { "USHER.COMPLETE", line.data };

@@ -92,6 +92,8 @@ static int trust_cluster_ca(const char *secret, struct error *e)
     return code;
 }
 
+/* Trusts the CA of a profile that uses TLS, unless a CA is already set. If `always` is true,
+ * addresses without a scheme use TLS too. */
 int client_tls_profile(const struct config *config, bool always, struct error *e)
 {
     const struct config_tls *tls = &config->tls;
@@ -108,6 +110,7 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     return tls->certificate == NULL ? trust_cluster_ca(config->secret, e) : 0;
 }
 
+/* Remembers which profile to load for its CA certificate if a node turns out to use TLS. */
 void client_tls_defer_profile(const char *file, const char *profile)
 {
     trust.has_profile = true;
@@ -138,11 +141,13 @@ static int trust_default(struct error *e)
     return code;
 }
 
+/* Strips `redis://` or `rediss://` from an address, and sets *tls to whether it uses TLS. */
 const char *client_tls_address(const char *address, bool *tls)
 {
     static const char with[] = "rediss://", without[] = "redis://";
     if (strncmp(address, with, sizeof with - 1) == 0) {
-        trust.always = *tls = true; /* Nodes report each other's addresses without a scheme. */
+        /* Use TLS for later addresses too, because nodes report each other's without a scheme. */
+        trust.always = *tls = true;
         return address + sizeof with - 1;
     }
     *tls = trust.always;
@@ -285,7 +290,7 @@ static bool start_relay(struct relay *r)
     pthread_t thread;
     sigset_t all, before;
     (void)sigfillset(&all);
-    /* The thread must not exit before the relay is in the list. */
+    /* Hold the lock, so that the new thread cannot remove `r` from the list before it is added. */
     (void)pthread_mutex_lock(&relays.lock);
     if (relays.pid == 0) {
         relays.pid = getpid();
@@ -369,6 +374,8 @@ static int handshake(struct relay *r, const char *host, const char *address, str
     return fcntl(r->net, F_SETFL, O_NONBLOCK) == 0 ? 0 : ERR_INTERNAL;
 }
 
+/* Performs the TLS handshake on `fd`, and starts a thread that encrypts and decrypts the traffic.
+ * The caller gets a plain-text socket to that thread in *out. */
 int client_tls_wrap(int fd, const char *host, const char *address, int *out, struct error *e)
 {
     int ends[2] = { -1, -1 };

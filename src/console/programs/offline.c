@@ -36,7 +36,7 @@ void offline_run(struct offline *o)
     }
 }
 
-/* Frees the env, waits for its handles to close, and closes the event loop. */
+/* Undoes offline_open(). It waits for the libuv handles to close before it closes the loop. */
 void offline_close(struct offline *o)
 {
     env_uv_free(o->env);

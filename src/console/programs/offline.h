@@ -1,5 +1,5 @@
-/* An event loop and a real `env`, for subcommands that read and write the files of stopped
- * nodes. */
+/* An event loop and a `struct env` (the interface to the operating system), for subcommands that
+ * read and write the files of stopped nodes. */
 #ifndef USHER_CONSOLE_OFFLINE_H
 #define USHER_CONSOLE_OFFLINE_H
 

@@ -39,7 +39,7 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
         .config_json = span_of("{}"),
         .profile = "default",
         .version = USHER_VERSION,
-        /* These limits only have to let the built-in commands load. */
+        /* No user script runs here, so any limits will do that let the built-in commands load. */
         .memory_max = 64 << 20,
         .instructions_max = 1000000000
     };
@@ -57,6 +57,7 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
     return code;
 }
 
+/* Appends the definitions of the built-in commands as a JSON array, without contacting a node. */
 int offline_commands(struct buf *json, struct error *e)
 {
     struct offline o;
@@ -71,8 +72,8 @@ int offline_commands(struct buf *json, struct error *e)
     return code == 0 && json->failed ? error_set(e, ERR_NOMEM, "out of memory") : code;
 }
 
-/* Returns the text of `usher --help` and `usher policy --help`, or NULL if out of memory. Free it
- * with free(). */
+/* Returns the usage texts of `usher`, `usher policy` and `usher plugin` as one string, or NULL if
+ * out of memory. Free it with free(). */
 static char *usage_text(void)
 {
     char *text = NULL;
@@ -187,6 +188,7 @@ int offline_help(const char *topic, struct error *e)
 
 int offline_manual(struct error *e) { return print_from("manual", USHER_VERSION, SPAN_EMPTY, e); }
 
+/* Prints the shell completions for `line`. `answer` has a node's completions, or is empty. */
 int offline_complete(const char *line, struct span answer, struct error *e)
 {
     return print_from("complete", line, answer, e);

@@ -24,7 +24,9 @@
 struct arguments {
     struct buf *texts;
     struct span *spans;
-    size_t count, given; /* Number of `texts`, and number of `spans` in use. */
+    /* `count` is the number of entries in `texts`. `given` is the number of `spans` to send, which
+     * is one less after --yes was removed. */
+    size_t count, given;
 };
 
 static void arguments_free(struct arguments *a)
@@ -111,10 +113,10 @@ static bool has_limit(size_t argc, const struct span *argv)
     return false;
 }
 
-/* Finds the marker element that ends a truncated list, such as {"more":true,"next":"orders --after
- * ..."}, and returns it as a span into `json`. The span is empty if the list is complete. `page` is
- * the newest page, which has been appended to `json`. Only that page is parsed, so that the total
- * cost stays linear. */
+/* Finds the element that marks a list response as incomplete, such as
+ * `{"more":true,"next":"orders --after X"}`. Returns it as a span into `json`, or an empty span if
+ * the list is complete. `json` has all pages so far and ends with the newest, `page`. Only that
+ * page is parsed, so that the total cost stays linear. */
 static struct span find_marker(const struct buf *json, struct span page)
 {
     struct span last = json_last_element(page), more;
@@ -353,6 +355,8 @@ static bool found_errors(const char *command, const struct buf *json)
     return found;
 }
 
+/* Runs `usher COMMAND ARG...`: sends one command, prints its response, and returns the exit
+ * status. */
 int oneshot_main(const struct console_options *o, int argc, char **argv)
 {
     struct error e;
@@ -384,10 +388,9 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
         show_response(render, &json);
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
-        struct error
-            /* If there is no offline help either, the node's error is kept, because the node also
-             * knows the policy's commands. */
-            other;
+        /* Fall back to the built-in help. If that lacks the topic too, prefer the node's error,
+         * because the node also knows the policy's commands. */
+        struct error other;
         code = offline_help(argc == 2 ? argv[1] : NULL, &other) == 0 ? 0 : code;
         e = e.code == ERR_UNREACHABLE ? other : e;
     }
@@ -484,6 +487,8 @@ int run_script_in_console(struct client *client, const struct client_hooks *hook
     return status;
 }
 
+/* Runs `usher run SCRIPT ARG...`: sends the script to a node, prints its output, and returns its
+ * exit status. */
 int run_main(const struct console_options *o, bool dry_run, int argc, char **argv)
 {
     struct error e;

@@ -43,10 +43,12 @@ static void put_value(struct program_options *o, const struct option_def *def, c
         return;
     }
     o->commands = mem_must_realloc(o->commands, (o->commands_count + 2) * sizeof *o->commands);
-    o->commands[o->commands_count++] = value; /* Only -c has no `value`, and it may be repeated. */
+    o->commands[o->commands_count++] = value; /* Only -c gets here. It may be repeated. */
     o->commands[o->commands_count] = NULL;
 }
 
+/* Stores the options that `defs` defines, and collects all other arguments in o->argv. Returns 0,
+ * or prints an error and returns EXIT_USAGE. */
 int options_parse(struct program_options *o, int argc, char **argv, const struct option_def *defs)
 {
     o->argv = mem_must_alloc(((size_t)argc + 1) * sizeof *o->argv);
@@ -72,6 +74,8 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
     return 0;
 }
 
+/* Rewrites `usher --user ann seats 1` to `usher seats --user ann 1`, so that the command name comes
+ * first. Returns the number of arguments moved, or -1 if no command follows the options. */
 int options_move_after_command(int argc, char **argv)
 {
     static const char *const names[] = {
@@ -166,6 +170,7 @@ static const char *find_usage(const char *word)
     return NULL;
 }
 
+/* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand. */
 bool usage_show(const char *word)
 {
     const char *usage = find_usage(word);

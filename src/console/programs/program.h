@@ -24,8 +24,8 @@ struct program_options {
     char **argv; /* NULL-terminated remaining arguments. The caller frees the array. */
 };
 
-/* Defines one option of a subcommand. A definition with neither `value` nor `flag` stands for -c,
- * which may be repeated. */
+/* Defines one option of a subcommand. If `value` and `flag` are both NULL, the option may be
+ * repeated, and its values are collected in program_options.commands. Only -c does that. */
 struct option_def {
     const char *name;   /* The option's name, or NULL at the end of a list. */
     const char **value; /* Where to store the value, or NULL for a flag. */

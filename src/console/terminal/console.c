@@ -120,7 +120,9 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     struct error ignored;
     bool done = false;
     if (memmem(line->data, line->len, "timing o", strlen("timing o")) != NULL) {
-        (void)load_commands(c, &ignored); /* A user's command named `timing` takes precedence. */
+        /* Load the definitions, to see whether a user-defined command `timing` overrides the
+         * console's. */
+        (void)load_commands(c, &ignored);
     }
     if (call_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
@@ -222,8 +224,8 @@ static bool show_lua_help(struct console *c)
     return found;
 }
 
-/* Passes the node's command definitions to line_help.lua. Returns false if the node does not send
- * them. */
+/* Fetches the command definitions from the node, and stores them in the Lua module that analyzes
+ * typed lines (line_help.lua). Returns false if the node does not send them. */
 static bool load_commands(struct console *c, struct error *e)
 {
     struct buf json = BUF_INIT;
@@ -303,8 +305,8 @@ static void put_quoted(struct span text, struct buf *out)
 
 /* Expands one `@FILE` argument of a console line. Copies `line` to `out` from offset *at up to the
  * argument, appends the file's text in quotes, and advances *at past the argument. `word` is the
- * argument. `place` gives its one-based position in the line, as the text "START END" or "START END
- * id". With "id", the argument is copied unchanged if the file cannot be read. */
+ * argument. `place` is the text "START END KIND", with the argument's one-based position in the
+ * line. If KIND is "id" and the file cannot be read, the argument is copied unchanged. */
 static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -367,6 +369,8 @@ static void explain_waiting_query(void *arg, unsigned n)
                 stderr);
 }
 
+/* Runs a Lua statement in the console's session on the node, and stores the last text that it
+ * prints in `out` instead of showing it. Returns an error code. */
 int console_query(struct console *c, struct span statement, struct buf *out, struct error *e)
 {
     struct buf traceback = BUF_INIT;
@@ -478,7 +482,8 @@ static void end_redirection(struct console *c, bool failed)
     if (c->output == NULL) {
         return;
     }
-    /* The size is -1 for a pipe. A device ignores the truncation. */
+    /* Cut off what remains of the file's old contents. A pipe (size -1) and a device (EINVAL)
+     * cannot be truncated, which is not an error. */
     off_t size = ftello(c->output);
     if ((size > 0 || (size == 0 && !failed)) && ftruncate(fileno(c->output), size) != 0 &&
         errno != EINVAL) {
@@ -586,6 +591,8 @@ static int open_console(struct console *c, struct error *e)
     return code;
 }
 
+/* Runs `usher console` and returns the exit status. The input comes from -c, from the terminal, or
+ * from a pipe. */
 int console_main(const struct console_options *o)
 {
     struct error e;

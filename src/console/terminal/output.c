@@ -21,7 +21,7 @@ static bool optional;
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        /* open() returns the lowest free descriptor, which is `fd`. */
+        /* If `fd` is closed, it is the lowest free descriptor, so open() reuses it. */
         if (fcntl(fd, F_GETFD) < 0) {
             (void)open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
         }

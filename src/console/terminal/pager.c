@@ -55,8 +55,8 @@ static char read_key(void)
     }
 }
 
-/* Shows the pager's prompt and waits for a key. Returns how many more lines to show, or 0 to quit.
- */
+/* Shows the pager's prompt and waits for a key. Returns how many more lines to show, or 0 for the
+ * keys that quit: q, Ctrl-C (3), Ctrl-D (4) and Esc (27). */
 static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bool color)
 {
     char text[80];
@@ -77,6 +77,8 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     return key == 'q' || key == 'Q' || key == 3 || key == 4 || key == 27 ? 0 : (size_t)screen - 2;
 }
 
+/* Prints `text` one screen at a time. Returns false without printing if it fits on one screen or if
+ * standard input is not a terminal. */
 bool pager_show(FILE *out, struct span text, bool color)
 {
     int screen = screen_lines(out);

@@ -83,8 +83,8 @@ static int builtin_source(lua_State *L)
     return 1;
 }
 
-/* Sets the field `native` of line_help.lua to a table with the JSON library and the Lua functions
- * list() and source(). */
+/* Gives the Lua module line_help.lua its C functions, in the module's field `native`: the JSON
+ * functions, list() and source(). */
 static void open_native(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "list", list_folder },
@@ -120,6 +120,7 @@ static int open_state(lua_State *L)
     return 0;
 }
 
+/* Selects the output format by name, or the default if `format` is NULL. */
 int render_format(struct render *r, const char *format, struct error *e)
 {
     for (const char *const *f = formats; *f != NULL; f++) {
@@ -201,7 +202,8 @@ int render_width(const struct render *r)
 
 struct render_job {
     const struct render *r;
-    struct span kind, json, columns; /* `kind` is empty for a complete response. */
+    /* `kind` is the type of a streamed message, or empty for a command's final response. */
+    struct span kind, json, columns;
 };
 
 /* Pushes the decoded JSON text, or an empty table if the text is empty. [-0, +1] MAY_RAISE */
@@ -234,8 +236,8 @@ static void push_context(lua_State *L, const struct render *r)
     lua_setfield(L, -2, "command");
 }
 
-/* Formats a struct render_job under lua_pcall(). Returns the text and an optional note for stderr.
- */
+/* Formats a response or a streamed message by calling the Lua renderer. Argument 1 is a struct
+ * render_job. Returns the text and an optional note for stderr. It runs under lua_pcall(). */
 static int render_protected(lua_State *L)
 {
     const struct render_job *job = lua_touserdata(L, 1);
@@ -319,6 +321,8 @@ static int begin_protected(lua_State *L)
     return 0;
 }
 
+/* Resets the display state for a new statement, so that its live updates do not overwrite earlier
+ * output. */
 void render_begin(struct render *r)
 {
     buf_clear(&r->columns);
@@ -345,6 +349,8 @@ static void print_progress(struct render *r, struct span text)
     r->progress = true;
 }
 
+/* Prints one message from a running command or script, according to its `kind`. A "columns" message
+ * prints nothing, and sets the columns of later tables. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns)
 {
     if (span_is(kind, "value")) {
@@ -425,8 +431,8 @@ struct line_help_call {
     bool found;
 };
 
-/* Calls the line_help.lua function that the struct line_help_call in argument 1 names, and copies
- * its two results. It runs in a protected call. */
+/* Calls a function of line_help.lua, and copies its first two results as text. Argument 1 is a
+ * struct line_help_call with the function's name and arguments. It runs under lua_pcall(). */
 static int line_help_protected(lua_State *L)
 {
     struct line_help_call *a = lua_touserdata(L, 1);

@@ -31,8 +31,8 @@ void render_command(struct render *r, struct span line);
 void render_print(struct render *r, struct span json, struct span columns);
 /* Starts the output of a new statement, so that live updates do not redraw earlier output. */
 void render_begin(struct render *r);
-/* Prints one frame from a running node command (see docs/reference/resp.md). `kind` is out, value,
- * progress, live, change, row or columns. */
+/* Prints one message (frame) that a running command or script has sent, such as printed text, a
+ * progress line or a table row. docs/reference/resp.md lists the values of `kind`. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns);
 /* Prints "CODE message; hint" (and the traceback, if any) on stderr. */
 void render_error(const struct error *e, struct span traceback);

@@ -32,7 +32,7 @@ struct bench_connection {
     struct buf out;     /* Requests waiting to be sent. */
     size_t out_at;      /* Number of bytes of `out` already sent. */
     struct buf in;      /* Bytes of an incomplete reply. */
-    uint64_t *started;  /* Ring of in_flight_max() request start times, in ns. */
+    uint64_t *started;  /* Start time in ns of each pending request, as a ring buffer. */
     size_t head, count; /* Ring index of the oldest pending request, and number pending. */
     bool blocked;       /* True while waiting for the socket to become writable. */
 };

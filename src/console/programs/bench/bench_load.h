@@ -42,7 +42,8 @@ enum bench_mode { BENCH_BOOK, BENCH_HOLD, BENCH_HOT, BENCH_SEATS };
 
 struct bench_connection;
 
-/* A load run. The caller zeroes it and sets the fields up to `progress`. */
+/* The settings and results of one benchmark run. The caller zeroes the struct, and then sets the
+ * fields from `mode` to `progress`. */
 struct bench_load {
     enum bench_mode mode;
     /* The command name and any arguments before the event name. Unused elements are empty. */

@@ -19,8 +19,8 @@
 #define NODES_MAX  16
 #define FIELDS_MAX 32
 
-/* One line of `INFO stages`. `ns` is the time in ns. `cpu_ns_or_count` is the CPU time of a stage,
- * or, for a line that measures waiting, the number of times that requests waited. */
+/* One measurement, from one line of `INFO stages`. `ns` is the elapsed time. For a processing
+ * stage, `cpu_ns_or_count` is the CPU time. For a waiting time, it is the number of waits. */
 struct measured_field {
     char name[24];
     double ns, cpu_ns_or_count;
@@ -100,6 +100,7 @@ static int find_nodes(struct bench_stages *s, struct client *client, struct erro
     return code;
 }
 
+/* Connects to every node and resets its per-stage timing counters before the load starts. */
 int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e)
 {
@@ -120,6 +121,7 @@ int bench_stages_begin(struct client *client, const struct client_options *o,
     return code;
 }
 
+/* Fetches the per-stage timing counters from every node after the load has ended. */
 int bench_stages_end(struct bench_stages *s, struct error *e)
 {
     int code = 0;
@@ -153,13 +155,14 @@ static double field_of(const struct measured_node *n, const char *name)
     return 0;
 }
 
+/* Returns the share of the measured time, from 0 to 1, in which the node was idle. */
 static double idle_fraction(const struct measured_node *n)
 {
     double total_ns = field_of(n, "measured_ns");
     return total_ns > 0 ? field_of(n, "idle_ns") / total_ns : 0;
 }
 
-/* Returns true if a measurement is of time that requests spent waiting. */
+/* Returns true if a measurement is a waiting time of requests, such as `wait_turn`. */
 static bool is_wait(const struct measured_field *f) { return strncmp(f->name, "wait_", 5) == 0; }
 /* Returns true if a measurement is a processing stage, rather than a wait or a total. */
 static bool is_stage(const struct measured_field *f)

@@ -11,7 +11,8 @@ static size_t bucket_of(uint64_t ns)
     if (ns < HISTOGRAM_STEPS) {
         return (size_t)ns;
     }
-    /* The highest set bit, which is at least 5 here. */
+    /* The highest set bit selects the power of two, and the 5 bits below it select the bucket
+     * within that power. `ns` is at least 32 here, so those 5 bits exist. */
     unsigned top = 63u - (unsigned)__builtin_clzll(ns);
     return (size_t)(top - 4) * HISTOGRAM_STEPS +
            (size_t)((ns >> (top - 5)) & (HISTOGRAM_STEPS - 1));

@@ -40,6 +40,7 @@ struct backup_copy {
     struct buf *metadata;
 };
 
+/* Returns true if the arguments are a `backup FILE` command whose file the client writes. */
 bool backup_is_local(size_t argc, const struct span *argv)
 {
     if (argc < 2 || !span_is(argv[0], "backup")) {
@@ -354,6 +355,8 @@ static void put_response(const struct backup_copy *t, struct buf *json, struct b
     }
 }
 
+/* Runs `backup FILE`: downloads a backup to FILE.part, verifies it, and renames it to FILE. On
+ * success, `json` describes the backup and `note` has a sentence for the user. */
 int backup_download(struct client *c, size_t argc, const struct span *argv,
                     const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
                     struct error *e)

@@ -92,7 +92,8 @@ static void put_snapshots(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
-/* Appends the members, digest and object counts of the rebuilt state to the JSON report. */
+/* Appends a summary of the state that was rebuilt from the files to the JSON report: the cluster's
+ * members, the state's checksum, and the numbers of charts, events, orders and so on. */
 static void put_state(struct buf *b, const struct cluster_inspection *state)
 {
     if (state->store == NULL) {
@@ -149,7 +150,8 @@ static void put_damage(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
-/* The order of the report's fields: identity, then contents, then the result of the check. */
+/* The order of the report's fields: the node and its cluster, then what the files contain, and then
+ * the result of the check. */
 static const char columns[] =
     "[\"directory\",\"node\",\"address\",\"cluster\",\"members\",\"term\",\"vote\","
     "\"vote_copies\",\"segments\",\"entries\",\"first_index\",\"last_index\",\"last_term\","

@@ -100,6 +100,8 @@ static size_t count_others(const struct rebuild_options *o)
     return n;
 }
 
+/* Renames the node's data directory, so that the node starts empty. It fails if the profile has no
+ * other node to copy the data from. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e)
 {
     bool used;
@@ -183,6 +185,8 @@ static void *join_main(void *arg)
 
 static char *copy_text(const char *text) { return mem_strndup(text, strlen(text)); }
 
+/* Starts a background thread that runs `replace-node` on the other nodes, so that the emptied node
+ * becomes a member again. */
 void rebuild_join(const struct rebuild_options *o)
 {
     pthread_t thread;

@@ -152,10 +152,10 @@ static int fetch_status(const struct recovery *r, const char *address, struct bu
     return rc;
 }
 
-/* Determines whether a member is running at its address, and sets *last to the last log index that
- * the node there reports, if any. A node may be unidentifiable, because it needs another password
- * or is paused. An unidentifiable node is assumed to be the member, because two separate majorities
- * would corrupt the cluster. */
+/* Determines whether a cluster member is running at its address. Sets *last to the last log index
+ * that the node there reports, if any. A node that does not reveal its ID, for example because it
+ * needs another password, is assumed to be the member. Wrongly assuming that the member is gone
+ * could leave two clusters running. */
 static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
                                int64_t *last)
 {

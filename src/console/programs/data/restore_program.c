@@ -20,8 +20,8 @@ static void put_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
-/* Writes the JSON summary of a restore: the new identity, the backup's origin and its object
- * counts. */
+/* Writes the JSON summary of a restore: the new node and cluster IDs, the cluster that the backup
+ * came from, and the numbers of charts, events, orders and so on. */
 static void put_result(struct buf *b, const char *dir, const char *address,
                        const struct restore_result *r)
 {

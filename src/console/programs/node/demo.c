@@ -48,7 +48,7 @@ struct demo {
     char *password;
     struct config config;
     unsigned shift; /* The offset added to the profile's ports. */
-    int claim;      /* The socket from claim_ports(), or -1. */
+    int claim;      /* The socket that reserves the ports for this demo, or -1. */
     pid_t pids[DEMO_NODES_MAX];
     char logs[DEMO_NODES_MAX][512];
 };

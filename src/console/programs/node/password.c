@@ -94,7 +94,8 @@ int password_get(const char *user, char **out, struct error *e)
     const char *given = getenv("USHER_PASSWORD"), *path = getenv("USHER_PASSWORD_FILE");
     int code = 0;
     *out = NULL;
-    if (user == NULL) { /* Without --user, the variables may be meant for another program. */
+    /* Without --user, ignore the password variables, which may be meant for another program. */
+    if (user == NULL) {
         return 0;
     }
     if (given != NULL && given[0] != 0) {

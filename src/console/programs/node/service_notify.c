@@ -34,7 +34,8 @@ enum notice {
     NOTICES
 };
 
-/* The handles live as long as the process. The node closes them together with its event loop. */
+/* The state of the systemd notifications. It is static, so its libuv handles stay valid until the
+ * node closes them together with its event loop. */
 static struct {
     struct node *node;
     const char *address;

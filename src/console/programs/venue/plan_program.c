@@ -79,10 +79,12 @@ struct draft {
     uint64_t index;
 };
 
-/* Creates the private store and policy VM in which a seating plan is read. */
+/* Creates an empty in-memory store and a policy VM in this process, so that `add-chart` can parse a
+ * seating plan without a cluster. */
 static int draft_open(struct draft *d, struct error *e)
 {
-    /* No booking waits for this VM, so even the largest plan gets enough time and memory. */
+    /* Use generous limits, so that even the largest plan can be read. This VM runs in the client,
+     * so it cannot delay any bookings. */
     const struct policy_options o = { .seed = { 1, 2 },
                                       .instructions_max = UINT32_MAX,
                                       .operator_ms_max = 600000,
@@ -95,7 +97,7 @@ static int draft_open(struct draft *d, struct error *e)
     return policy_new(&o, d->registry, &d->policy, e);
 }
 
-/* Frees the private store and policy VM. */
+/* Frees the in-memory store and the policy VM that draft_open() created. */
 static void draft_close(struct draft *d)
 {
     call_free(&d->call);
@@ -283,6 +285,7 @@ static int show_usage(void)
     return EXIT_USAGE;
 }
 
+/* Returns true for `usher plan check FILE` if FILE exists or is "-". That needs no cluster. */
 bool plan_is_local(int argc, char **argv)
 {
     struct plan_request r;
@@ -302,6 +305,8 @@ static int run_command(const struct console_options *o, int argc, char **argv)
     return oneshot_main(o, argc + 1, words);
 }
 
+/* Runs `usher plan check` or `usher plan import`, and returns the exit status. `o` is NULL if no
+ * cluster is needed. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv)
 {
     struct error e;

@@ -26,7 +26,8 @@
 #include "policy/policy.h"
 
 #define INSTALL_COMMAND COMMAND_QUALIFIER "install-plugin"
-/* How long to wait to learn whether the cluster overrides a local command. */
+/* How long to wait for a node when checking whether the cluster has a user-defined command with the
+ * same name as a local subcommand. */
 #define PROBE_MS        1000
 
 /* Prints the usage text of `usher plugin`. */
@@ -115,8 +116,8 @@ static int read_source(const char *word, struct buf *out, struct error *e)
 
 /* ---- Checking it locally ---- */
 
-/* Evaluates a call in a temporary empty store, whose feature level is raised so that it allows
- * plugins. */
+/* Runs a parsed command against a temporary empty store. The store's feature level is first raised
+ * to the one that plugins require. */
 static int evaluate_in_empty_store(struct policy *p, const struct call *call,
                                    struct policy_response *response, struct error *e)
 {
@@ -377,6 +378,7 @@ static bool has_own_command(struct client *c, const char *wanted)
     return own;
 }
 
+/* Returns true if a node responds quickly and has a user-defined command called `name`. */
 bool cluster_defines(const struct console_options *o, const char *name)
 {
     const struct client_options co = {
@@ -392,6 +394,8 @@ bool cluster_defines(const struct console_options *o, const char *name)
     return own;
 }
 
+/* Returns true for `usher plugin test` or `check` on a folder or a shipped plugin, which need no
+ * cluster. */
 bool plugin_is_local(int argc, char **argv)
 {
     return argc >= 2 &&
@@ -399,6 +403,9 @@ bool plugin_is_local(int argc, char **argv)
            (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
 }
 
+/* Runs `usher plugin VERB ...` and returns the exit status. `test` and `check` run locally (`o` is
+ * then NULL), `install` reads local files first, and other verbs are sent to the cluster
+ * unchanged. */
 int plugin_main(const struct console_options *o, int argc, char **argv)
 {
     if (o == NULL) {

@@ -31,6 +31,8 @@ int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr)
     return status;
 }
 
+/* Copies a plugin that is shipped with Usher to a temporary folder, runs its specs there, and
+ * stores their exit status in *status. */
 int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *status, struct error *e)
 {
     char folder[PATH_MAX];

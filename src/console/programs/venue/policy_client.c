@@ -108,7 +108,8 @@ static int check_text(struct span bundle, struct error *e)
     return 0;
 }
 
-/* Compiles and loads a bundle as a node would, to find errors before it is sent. */
+/* Compiles and loads a policy's packed files (`bundle`) as a node would, to find errors before the
+ * policy is sent. */
 static int compile_bundle(struct span bundle, struct error *e)
 {
     struct policy_options o = { .seed = { 1, 2 } };
@@ -183,7 +184,8 @@ static int check_program(const char *path)
     return rc == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
-/* Appends the bundle as a JSON object that maps file names to their text. */
+/* Appends a policy's packed files (`bundle`) as a JSON object that maps file names to their
+ * text. */
 static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e)
 {
     struct reader r;
@@ -475,6 +477,7 @@ static int newest_version(struct policy_session *s, char out[24], struct error *
     return rc;
 }
 
+/* Returns the local user's login name, which is recorded as the author of a policy or a plugin. */
 const char *author_name(void)
 {
     const struct passwd *p = getpwuid(geteuid());
@@ -483,8 +486,8 @@ const char *author_name(void)
 
 /* Sends a `deploy-policy` or `rollback-policy` command and prints the response. The first `count`
  * entries of `words` hold the start of the command. This function appends the user's arguments and
- * defaults for --expect and --author, so `words` needs space for argc + 4 more entries. The node
- * command `policy` is not used, because it cannot be retried with a request ID. */
+ * defaults for --expect and --author, so `words` needs space for argc + 4 more entries. Unlike
+ * `policy deploy` on the node, these two commands can be retried with a request ID. */
 static int send_change(struct policy_session *s, struct span *words, size_t count, int argc,
                        char **argv, struct error *e)
 {
@@ -617,11 +620,14 @@ static bool is_debugger_verb(const char *verb)
     return strcmp(verb, "debug") == 0 || strcmp(verb, "requests") == 0;
 }
 
+/* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv)
 {
     return argc == 0 || strcmp(argv[0], "test") == 0 || strcmp(argv[0], "check") == 0;
 }
 
+/* Runs `usher policy VERB ...` and returns the exit status. A verb that needs no local files is
+ * sent to the cluster unchanged. */
 int policy_main(const struct console_options *o, int argc, char **argv)
 {
     const char *verb = argc > 0 ? argv[0] : "";

@@ -23,8 +23,10 @@ struct debugger {
     int argc;
     char **argv;           /* The verb and its arguments. */
     struct client *client; /* NULL until the first call. */
-    struct buf json, data; /* The last response, and the last download or child's reply. */
-    int reply_fd;          /* In a child process, the pipe to its parent. */
+    /* `json` holds the last response. `data` collects a download, a child's reply or a typed
+     * line. */
+    struct buf json, data;
+    int reply_fd; /* In a child process, the pipe to its parent. */
 };
 
 static struct debugger *debugger_of(lua_State *L) { return lua_touserdata(L, lua_upvalueindex(1)); }
@@ -41,8 +43,9 @@ static void push_and_free(lua_State *L, struct buf *b)
 
 /* ---- The cluster ---- */
 
-/* Decodes the "data" frames of `policy download` into d->data. A "node" frame marks the start of a
- * new attempt, so it discards the data received so far. */
+/* Collects the output of `policy download` in d->data, which arrives as base64 in messages of the
+ * kind "data". A message of the kind "node" means that the command has started again, so the data
+ * received so far is discarded. */
 static void on_frame(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct debugger *d = arg;
@@ -99,9 +102,9 @@ static int reply(lua_State *L)
     _exit(EXIT_DONE);
 }
 
-/* Runs in the child process, and calls the Lua function in argument 1 with standard input and
- * output redirected to /dev/null. The child exits with an error status if that function returns or
- * fails without having called reply(). */
+/* Runs the body of a forked child: calls the Lua function in argument 1, with standard input and
+ * output redirected to /dev/null. That function must end the process by calling reply(). If it
+ * returns or raises an error instead, the child exits with an error status. */
 static void run_child(lua_State *L)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);

@@ -54,8 +54,8 @@ static bool push_chunk(lua_State *L, const char *name)
     return true;
 }
 
-/* Pushes the environment for built-in chunks. It forwards to the globals, except that its `require`
- * prefers built-in modules over files with the same name next to a spec. [-0, +1] */
+/* Pushes the _ENV table for Usher's built-in Lua modules. It forwards to the globals, except that
+ * its `require` prefers built-in modules over a user's files with the same name. [-0, +1] */
 static void push_globals(lua_State *L)
 {
     lua_newtable(L);
@@ -103,6 +103,8 @@ static const char *push_name(lua_State *L, const char *module)
     return name;
 }
 
+/* Implements `require` for Usher's built-in Lua modules. It returns the built-in module with the
+ * given name, and falls back to the standard `require`. */
 int spec_host_require(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
@@ -129,6 +131,8 @@ static int search_built_in(lua_State *L)
     return 2;
 }
 
+/* Prepares a Lua state for running specs: opens the standard libraries, makes `require` look for
+ * built-in modules before files, and preloads the test fixture's C module "usher.house". */
 void spec_host_open(lua_State *L)
 {
     luaL_openlibs(L);

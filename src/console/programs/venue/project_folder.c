@@ -23,7 +23,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "sandbox/lua_json.h"
 
-#define TYPES_FOLDER  ".usher" /* It is hidden, so that it is not part of a bundle. */
+#define TYPES_FOLDER  ".usher" /* It is hidden, so that its files are not deployed. */
 #define SETTINGS_FILE ".luarc.json"
 #define TEMPLATE_NAME "my-plugin" /* In the template, this text stands for the plugin's name. */
 #define OPEN_FOLDERS  8           /* The number of descriptors that nftw() may use. */
@@ -86,7 +86,8 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     int rc = 0;
     for (const struct embed_file *f = embed_files; rc == 0 && f->name != NULL; f++) {
         if (strncmp(f->name, prefix, strlen(prefix)) == 0) {
-            /* Only Lua files lose their extension when they are compiled in. */
+            /* Embedded Lua files are stored without ".lua", so add it to a name that has no
+             * extension. */
             const char *rest = f->name + strlen(prefix);
             (void)snprintf(file, sizeof file, "%s%s", rest, strchr(rest, '.') ? "" : ".lua");
             rc = write_file(folder, file, span_make(f->text, f->len), name, e);
@@ -115,7 +116,8 @@ struct types_request {
     struct error *e;
 };
 
-/* The loader in package.preload for the built-in file in upvalue 1. */
+/* Runs an embedded Lua file and returns its module. It is a package.preload loader, whose upvalue
+ * is the file. */
 static int load_built_in(lua_State *L)
 {
     const struct embed_file *f = lua_touserdata(L, lua_upvalueindex(1));
@@ -260,6 +262,8 @@ static int create_folder(const char *kind, const char *folder, const char *shipp
 
 /* ---- The command line ---- */
 
+/* Returns true if `usher KIND VERB` works on a project folder: `new` or `types` for a policy,
+ * plugin or script, or `script test`. */
 bool folder_is_command(const char *kind, const char *verb)
 {
     bool is_script = strcmp(kind, "script") == 0;
@@ -269,6 +273,8 @@ bool folder_is_command(const char *kind, const char *verb)
             (is_script && strcmp(verb, "test") == 0));
 }
 
+/* Runs `usher KIND new|types FOLDER` or `usher script test`, and returns the exit status. `kind` is
+ * "policy", "plugin" or "script", and argv[0] is the verb. */
 int folder_main(const char *kind, int argc, char **argv)
 {
     const char *verb = argv[0], *folder = argv[1];

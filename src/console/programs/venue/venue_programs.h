@@ -31,8 +31,8 @@ int policy_debug_main(const struct console_options *o, int argc, char **argv);
 void policy_usage(FILE *out);
 /* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv);
-/* Runs `usher policy VERB [ARG...]` and returns the exit status. `o` is NULL if policy_is_local()
- * is true. */
+/* Runs `usher policy VERB [ARG...]` and returns the exit status. `o` is NULL if no cluster is
+ * needed (see policy_is_local()). */
 int policy_main(const struct console_options *o, int argc, char **argv);
 
 /* Runs a console line that uses local files, such as `policy deploy PATH` or `plugin install PATH`,
@@ -50,11 +50,11 @@ int spawn_self(char **argv, bool to_stderr);
  * the file's folder. */
 size_t count_specs(const char *path);
 
-/* Returns true for `policy`, `plugin` or `script` with the verb `new` or `types`, and for `script
- * test`. `verb` may be NULL. */
+/* Returns true if `usher KIND VERB` is a command that folder_main() runs: `new` or `types` for a
+ * policy, plugin or script, or `script test`. `verb` may be NULL. */
 bool folder_is_command(const char *kind, const char *verb);
-/* Runs a command that folder_is_command() accepts, and returns the exit status. `argv` starts with
- * the verb and ends with NULL. */
+/* Runs `usher KIND new`, `usher KIND types` or `usher script test` on a project folder, and returns
+ * the exit status. `argv` starts with the verb and ends with NULL. */
 int folder_main(const char *kind, int argc, char **argv);
 /* Removes a folder with everything in it. It does not follow symbolic links. */
 void folder_remove(const char *path);
@@ -76,8 +76,9 @@ int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *statu
 void plugin_usage(FILE *out);
 /* Returns true if `usher plugin` needs no cluster for these arguments. */
 bool plugin_is_local(int argc, char **argv);
-/* Runs `usher plugin VERB [ARG...]` and returns the exit status. `o` is NULL if plugin_is_local()
- * is true. If the cluster has its own command `plugin`, that runs instead. */
+/* Runs `usher plugin VERB [ARG...]` and returns the exit status. `o` is NULL if no cluster is
+ * needed (see plugin_is_local()). If the cluster has a user-defined command named `plugin`, the
+ * arguments are sent to that command instead. */
 int plugin_main(const struct console_options *o, int argc, char **argv);
 
 /* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
@@ -85,8 +86,9 @@ int plugin_main(const struct console_options *o, int argc, char **argv);
 /* Returns true if the arguments are `check FILE [OPTION...]` and the file exists. Such a check
  * needs no cluster. */
 bool plan_is_local(int argc, char **argv);
-/* Runs `check FILE` or `import ID FILE`, and returns the exit status. `o` is NULL if
- * plan_is_local() is true. If the cluster's policy has a command `plan`, that runs instead. */
+/* Runs `usher plan check FILE` or `usher plan import ID FILE`, and returns the exit status. `o` is
+ * NULL if no cluster is needed (see plan_is_local()). If the cluster's policy defines a command
+ * named `plan`, the arguments are sent to that command instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv);
 
 #endif

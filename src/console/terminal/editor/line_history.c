@@ -100,6 +100,8 @@ static void shorten_file(const char *path, char **lines, size_t count)
     buf_free(&b);
 }
 
+/* Calls `cb` with the newest HISTORY_LINES statements of the history file, oldest first. If the
+ * file has at least twice that many, it is shortened to those statements. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg)
 {
     FILE *in = fopen(path, "re");

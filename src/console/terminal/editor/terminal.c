@@ -28,8 +28,8 @@
 
 /* ---- Tab completion ---- */
 
-/* Writes the text to complete to `out`: the current line up to the cursor, preceded by the
- * unfinished statement or command that it continues. */
+/* Writes the input for tab completion to `out`. That is the current line up to the cursor, preceded
+ * by the earlier lines of the statement, or by the command whose argument is being prompted for. */
 static void put_typed_text(struct terminal *t, struct buf *out)
 {
     const LineInfo *li = el_line(t->el);
@@ -88,6 +88,8 @@ static void disable_echo(void)
     }
 }
 
+/* Returns the next line in *out: a pending pasted line if there is one, and otherwise a line that
+ * the user types. */
 enum read_result terminal_read_line(struct terminal *t, struct span *out)
 {
     int count = 0;
@@ -207,8 +209,8 @@ static void handle_line(struct terminal *t, struct span line)
     buf_put(&whole, text.data, text.len);
     if (proceed) {
         console_feed(c, buf_span(&text));
-        t->prompt_requested_ms =
-            0; /* Refresh the prompt now, because the statement may have changed it. */
+        /* Refresh the prompt now, because the statement may have changed it. */
+        t->prompt_requested_ms = 0;
     }
     if (c->statement.len == 0 && !console_is_blank(buf_span(&whole))) {
         warn_if_no_effect(t, &whole);
@@ -274,7 +276,7 @@ static bool run_edit_line(struct terminal *t, struct span line)
 static void open_editor(struct terminal *t)
 {
     HistEvent event;
-    /* Names are always UTF-8, so use a UTF-8 locale for character handling. */
+    /* Usher's text is always UTF-8, so edit lines in a UTF-8 locale even if the user's differs. */
     (void)setlocale(LC_CTYPE, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         (void)setlocale(LC_CTYPE, "C.UTF-8");
@@ -295,7 +297,7 @@ static void open_editor(struct terminal *t)
     (void)el_set(t->el, EL_SIGNAL, 0);
     (void)el_set(t->el, EL_HIST, history, t->history_list);
     (void)el_set(t->el, EL_GETCFN, terminal_read_key);
-    /* Use the wide-character call, because libedit leaks its copies of narrow names. */
+    /* Use el_wset() and not el_set(), which leaks its wide-character copies of the strings. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-complete", L"Completes from the node", on_tab);
     (void)el_set(t->el, EL_BIND, "^I", "usher-complete", NULL);
     (void)el_set(t->el, EL_BIND, "^R", "em-inc-search-prev", NULL);
@@ -335,6 +337,8 @@ static bool wait_for_prompt(struct terminal *t)
     return terminal_update_prompt(t);
 }
 
+/* Runs the interactive console: reads and runs typed lines until the user exits or the node
+ * stops. */
 void terminal_run(struct console *c)
 {
     struct terminal t = { .c = c };

@@ -158,12 +158,15 @@ static bool read_escape_sequence(struct terminal *t)
     return true;
 }
 
+/* Reads one character for libedit, decoding UTF-8 and dropping escape sequences that have no key
+ * binding. Returns 1 on success, 0 at the end of input, and -1 on an interrupt. */
 int terminal_read_key(EditLine *el, wchar_t *out)
 {
     struct terminal *t = terminal_of(el);
     if (t->pasted_at < t->pasted.len && t->queued[t->queued_at] == 0) {
-        (void)snprintf(t->queued, sizeof t->queued, "%s",
-                       PASTE); /* Make on_paste() insert the paste's unterminated last line. */
+        /* The pasted text did not end with a newline. Simulate the start of a paste, so that
+         * on_paste() inserts the last line for editing. */
+        (void)snprintf(t->queued, sizeof t->queued, "%s", PASTE);
         t->queued_at = 0;
     }
     while (true) {
@@ -289,6 +292,9 @@ static void echo_lines(struct terminal *t, struct span text)
     }
 }
 
+/* Echoes the next line of a multi-line paste and returns it in *out. Lua lines that need a `local`
+ * from the first of them are returned together. Returns false if no complete line is left, or if
+ * the user pressed Ctrl-C. */
 bool terminal_next_pasted(struct terminal *t, struct span *out)
 {
     struct span rest =
@@ -322,7 +328,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
 /* Registers the paste handler and the console's key bindings with libedit. */
 void terminal_bind_keys(struct terminal *t)
 {
-    /* Use the wide-character call, because libedit leaks its copies of narrow names. */
+    /* Use el_wset() and not el_set(), which leaks its wide-character copies of the strings. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-paste", L"Takes a paste", on_paste);
     for (size_t i = 0; i < KEY_COUNT; i++) {
         (void)el_set(t->el, EL_BIND, keys[i].sequence, keys[i].function, NULL);

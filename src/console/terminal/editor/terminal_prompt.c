@@ -21,6 +21,8 @@ struct terminal *terminal_of(EditLine *el)
     return t;
 }
 
+/* Returns the prompt for libedit to show: a pending question, the continuation prompt of an
+ * unfinished statement, or the normal prompt. */
 char *terminal_prompt(EditLine *el)
 {
     struct terminal *t = terminal_of(el);
@@ -40,6 +42,7 @@ char *terminal_right_prompt(EditLine *el)
     return t->shown_hint.len > 0 ? (char *)t->shown_hint.data : (char *)(uintptr_t) "";
 }
 
+/* Rebuilds the prompt from the node's latest status. Returns true if the prompt has changed. */
 bool terminal_update_prompt(struct terminal *t)
 {
     struct console *c = t->c;
@@ -136,6 +139,7 @@ static void advance_cursor(struct span text, int columns, int *row, int *column)
     }
 }
 
+/* Erases the prompt and the typed line, which may span several rows of the screen. */
 void terminal_erase(const struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -159,6 +163,8 @@ void terminal_redraw(struct terminal *t)
     (void)el_set(t->el, EL_REFRESH);
 }
 
+/* Redraws the prompt if a node in this process has printed log lines over it. Returns whether it
+ * did. */
 bool terminal_draw_below_log(struct terminal *t)
 {
     unsigned lines = log_shared_lines();
@@ -172,6 +178,8 @@ bool terminal_draw_below_log(struct terminal *t)
     return true;
 }
 
+/* Fetches the node's command definitions for hints and prompts, unless the session and the node's
+ * reported status are unchanged since the last fetch. */
 void terminal_load_commands(struct terminal *t)
 {
     struct buf json = BUF_INIT;
@@ -202,12 +210,15 @@ static void on_continued(int number)
     terminal_continued++;
 }
 
+/* Installs a SIGCONT handler, so that the line is redrawn after Ctrl-Z and `fg`. */
 void terminal_watch_resume(void)
 {
     struct sigaction notice = { .sa_handler = on_continued, .sa_flags = SA_RESTART };
     (void)sigaction(SIGCONT, &notice, NULL);
 }
 
+/* Runs periodically while the user types: polls the node, reconnects if necessary, and updates the
+ * prompt and the window size. Returns true if the line must be redrawn. */
 bool terminal_refresh(struct terminal *t)
 {
     struct client *client = t->c->client;

@@ -16,6 +16,8 @@ static bool prompt_line(struct terminal *t, const char *question, const char *pr
     return r == READ_LINE;
 }
 
+/* Prompts for each missing argument of a command, and appends the answers to `line`. Returns false
+ * if the user cancels. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line)
 {
     struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT, many = BUF_INIT;
@@ -74,6 +76,8 @@ static bool show_dry_run(struct terminal *t, const struct buf *line)
     return ok;
 }
 
+/* Asks the user to confirm a dangerous command, and returns whether to run it. For some membership
+ * changes, it shows a dry run first. `--yes` skips the question and is removed from `line`. */
 bool terminal_confirm(struct terminal *t, struct buf *line)
 {
     struct buf before = BUF_INIT, question = BUF_INIT, plain = BUF_INIT;

@@ -22,11 +22,11 @@ struct terminal {
     char path[4096]; /* Path of the history file, or "" if there is none. */
     struct buf prompt, more, hint, shown_hint, answer, insert, show, line;
     const char *question; /* A question that replaces the prompt, or NULL. */
-    const char *prefix;   /* The command line that the question is about. */
+    const char *prefix;   /* The command typed so far, while `question` asks for an argument. */
     char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t prompt_requested_ms;
     unsigned commands_session;  /* The session for which command definitions were loaded. */
-    struct buf commands_prompt; /* The prompt data from when the command definitions were loaded. */
+    struct buf commands_prompt; /* The node's status when the command definitions were loaded. */
     unsigned logged;            /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
     int continued_seen; /* Number of resumes after Ctrl-Z already handled. */
@@ -86,9 +86,9 @@ void terminal_redraw(struct terminal *t);
 /* Redraws the prompt below any log lines that the node has printed over it. Returns false if there
  * were none. */
 bool terminal_draw_below_log(struct terminal *t);
-/* Loads the node's command definitions, which argument hints and questions need. They are loaded
- * once per session, and again when the node's prompt data changes, for example because the set of
- * commands changed. */
+/* Loads the node's command definitions, which the argument hints and the prompts for missing
+ * arguments need. They are loaded once per session, and again whenever the node's reported status
+ * changes, for example because the set of commands changed. */
 void terminal_load_commands(struct terminal *t);
 /* Installs a SIGCONT handler, so that terminal_refresh() redraws the line after Ctrl-Z and
  * `fg`. */
