@@ -1,6 +1,7 @@
 --- Prepares a script that a client has sent (docs/guides/scripts.md): its `require`, and its dry run.
 
---- What src/script/library/client_script.c provides. client_script.h describes the functions.
+--- The functions and data that C provides for running a script from a client. src/script/library/client_script.h
+--- describes them.
 ---@class ClientScriptContext
 ---@field host table The VM's host functions, which script_runtime.lua lists.
 ---@field chunks table The functions of src/sandbox/chunks.h.
@@ -12,7 +13,8 @@
 ---@field copy_call function
 ---@field send_batch function
 
---- Returns the script's `require`, which adds `usher.script` and the script's neighbors to the built-in libraries.
+--- Returns the `require` function for a client's script. Besides the built-in libraries, it loads `usher.script` and
+--- the Lua files from the script's folder, which the client has sent along.
 ---@param context ClientScriptContext
 local function script_require(context)
     local require_library, loaded, loading = context.globals.require, {}, {}

@@ -120,7 +120,8 @@ end
 
 local to_json
 
--- Returns the JSON members for the keys of `record` that may be shown, in the order of their declaration.
+-- Encodes the configuration table `record` as the members of a JSON object, without the braces. `record_keys` declares
+-- its keys, their order, and which of them are hidden or shown differently.
 local function json_members(record_keys, record, quote)
     local members = {}
     for _, key in ipairs(record_keys) do
@@ -151,9 +152,9 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns the settings that must be the same on all nodes as one text, whose hash the nodes compare. The key
--- `ignored_key` is left out. The text includes the webhook secrets, because receivers would reject the messages of a
--- new leader that signs with a different secret.
+-- Returns the settings that must be the same on all nodes as one string, without the key `ignored_key`. Nodes compare a
+-- hash of this string. It includes the webhook secrets, because receivers would reject the messages of a new leader
+-- that signs with a different secret.
 local function shared_text(profile, quote, ignored_key)
     local shared = {}
     for _, key in ipairs(keys) do
@@ -178,8 +179,8 @@ end
 function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
-    -- The hash is computed before the demo's changes, so that a node that is started manually can join the demo's
-    -- cluster.
+    -- Collect the settings that nodes compare before adapt_for_demo changes them, so that a manually started node can
+    -- join the demo's cluster.
     local shared, shared_without_scripts = shared_text(profile, quote), shared_text(profile, quote, "scripts")
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)

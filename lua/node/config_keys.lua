@@ -32,7 +32,8 @@ local ip_range = types.text("IP address or range", function(text)
     return ip:find "^%d+%.%d+%.%d+%.%d+$" and bits <= 32 or ip:find "^%x*:[%x:%.]+$" and bits <= 128
 end, "write 10.0.0.7 or 10.0.0.0/24")
 
--- The page's content security policy allows images from its own host only.
+-- The path or data URL of an image. Other hosts are not accepted, because the shop page's content security policy
+-- blocks them.
 local image = types.text("image path", function(text) return text:find "^/[^/]" or text:find "^data:image/" end,
     "write /page/logo.svg and put the file into the `web.files` folder")
 
@@ -74,7 +75,8 @@ local webhook_secret = {
 }
 
 local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
--- A receiver gets messages about payments, refunds and check-ins only if its `events` lists them.
+-- All kinds of webhook messages. Those about payments, refunds and check-ins are not sent by default, so a webhook must
+-- list them in its `events`.
 local ALL_WEBHOOK_EVENTS = table.move({ "admitted", "payment", "refund_owed", "refund" }, 1, 4, #WEBHOOK_EVENTS + 1,
     { table.unpack(WEBHOOK_EVENTS) })
 
@@ -92,7 +94,8 @@ local shop = types.with_short_form("boolean or table", types.record {
     return value
 end)
 
--- An IPv4 address may serve a company or part of a mobile network, so the defaults allow for about ten buyers.
+-- The limits for the shop's guests that share a network address. One IPv4 address may serve a whole company or part of
+-- a mobile network, so the defaults allow for about ten buyers.
 local guest_limits = types.record {
     { "holds", types.integer(1, 1000), default = 40, help = "The number of holds and waiting list entries." },
     { "seats", types.integer(1, 1000000), default = 200, help = "The number of seats in those holds and entries." },
@@ -147,7 +150,8 @@ local tls = types.with_short_form("`\"auto\"` or table", types.record {
     return long
 end)
 
---- Gives a user with a staff role the access level that scripts and policies see for that role.
+--- Adds `access` to a configured user who has a `staff_role`: "client" for door staff, and "operator" for the other
+--- roles.
 local function expand_staff_role(path, value)
     if type(value) ~= "table" or value.staff_role == nil then return value end
     if value.access ~= nil then fail(path, "has both `access` and `staff_role`; remove one of them") end

@@ -1,5 +1,5 @@
---- The value types of configuration keys. A type validates a value and converts it to its long form, in which any
---- shorthand is expanded. The keys themselves are declared in node/config_keys.lua.
+--- The value types of configuration keys. A type validates a value and expands any shorthand in it. The keys themselves
+--- are declared in node/config_keys.lua.
 local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
@@ -79,7 +79,8 @@ function M.is_unset(value) return getmetatable(value) == Unset end
 
 function Unset.__concat(a, b) return M.is_unset(a) and a or b end
 
---- Validates a value with its type, and returns its long form. An unset environment variable is passed through.
+--- Validates a configuration value against its type, and returns it with any shorthand expanded. The placeholder for an
+--- unset environment variable is returned unchanged.
 local function check(value_type, path, value)
     if M.is_unset(value) then return value end
     return value_type.check(path, value)
@@ -169,7 +170,8 @@ function M.list(item, options)
     }
 end
 
---- Returns the type of a table from names to items.
+--- Returns the configuration type for a table whose keys are names that the user chooses, and whose values all have the
+--- type `item`.
 ---@param item ConfigType
 ---@param valid_name fun(name: string): any
 ---@param advice string The error message for an invalid name.
@@ -232,7 +234,7 @@ function M.record(keys)
     }
 end
 
---- Returns a type that accepts short forms in addition to those of `base`.
+--- Returns a configuration type like `base` that also accepts a shorthand, such as a string in place of a table.
 ---@param name string
 ---@param base ConfigType
 ---@param expand fun(path: string, value: any): any Converts a value for `base`. A result of false is kept as it is.

@@ -5,13 +5,14 @@ local M = {}
 --- `doctor` warns when a plugin's or the policy's jobs use at least this share of their limit.
 local NEARLY_FULL = 0.8
 
---- Returns the `doctor` row for a webhook or job queue that is stuck. Both are reported in the same form.
+--- Builds a warning for the `doctor` command about a stuck webhook or job queue. `waiting` is the number of undelivered
+--- messages or jobs.
 local function stuck(check, queue, problem, waiting, last_error, advice)
     local text = ("%s %s, %d waiting%s"):format(queue, problem, waiting, last_error and ": " .. last_error or "")
     return { check = check, status = "warn", text = text, advice = advice }
 end
 
---- Returns the row for a webhook that is failing or has stopped, or nil.
+--- Returns the `doctor` warning for a webhook that is failing or has stopped, or nil.
 local function webhook_problem(webhook)
     local name, known = webhook.webhook, webhook.here or webhook.noted or {}
     if known.state == "failing" then
@@ -23,7 +24,7 @@ local function webhook_problem(webhook)
     end
 end
 
---- Returns the row for a job queue that needs attention, or nil.
+--- Returns the `doctor` warning for a job queue that needs attention, or nil.
 local function queue_problem(queue)
     local name, owner, waiting = queue.queue, queue.queue:match "^[^/]*", queue.waiting + queue.failing
     local function row(problem, advice) return stuck("jobs", name, problem, waiting, queue.error, advice) end
@@ -66,7 +67,8 @@ local function add_full_owners(rows, queues, limits)
     end
 end
 
---- Appends a row for each webhook and job queue that is stuck, or one row if there are jobs and none is stuck.
+--- Adds a warning to the `doctor` report for each stuck webhook or job queue. If jobs are waiting and no job queue has
+--- a problem, it adds an "ok" row instead.
 ---@param node table The functions that C provides to built-in commands.
 ---@param rows table[] The rows of `doctor`.
 function M.add(node, rows)

@@ -8,7 +8,8 @@ local ADDRESS_FIELDS = { "from", "to", "cc", "bcc", "reply_to" }
 local FIELDS = { from = true, to = true, cc = true, bcc = true, reply_to = true, user = true, password = true,
     subject = "string", text = "string", html = "string", id = "string", attachments = "table" }
 
---- Returns whether an attachment has the fields that it needs, in forms that are safe in a header.
+--- Returns whether `file` is a valid attachment. It needs a name and a body, and its optional `type` and `id` must be
+--- safe to put in a mail header.
 local function is_attachment(file)
     return type(file) == "table" and type(file.name) == "string" and #file.name <= 255 and type(file.body) == "string"
         and (file.type == nil or tostring(file.type):find "^[%w.+-]+/[%w.+-]+[%w;= .+-]*$")

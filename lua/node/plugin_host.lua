@@ -57,7 +57,8 @@ local function new_log(services)
     return log
 end
 
---- Maps each command that the plugin may call to the name under which it is sent.
+--- Returns the commands that a plugin may call: its own, and those in `needs.commands`. The result maps the name that
+--- the plugin uses to the name that is sent, such as "order" to "usher:order".
 local function callable_commands(definition)
     local names = {}
     for _, list in ipairs { definition.commands, definition.node_commands } do
@@ -143,7 +144,8 @@ local function add_storage(ctx, name, services)
     function ctx:keys(prefix, after) return run(self, "plugin-keys", { name, prefix or "", after = after }).keys end
 end
 
---- Returns a copy of a plugin's node command whose context also has the members of the plugin's `ctx`.
+--- Wraps a node command that a plugin defines, so that the first argument of its `run` function also has the members of
+--- the plugin's `ctx`, such as `settings` and `secrets`.
 local function with_context(command, ctx)
     local copy, inherits = {}, { __index = ctx }
     for key, value in pairs(command) do copy[key] = value end
@@ -156,7 +158,7 @@ end
 ---@param services PluginServices
 ---@return PluginInstance
 function M.load(installed, services)
-    -- Nothing is permitted until the definition has been read.
+    -- `callable` and `needs` start empty, so the plugin's top-level code cannot call commands or send requests.
     local state, log = { name = installed.name, callable = {}, needs = {} }, new_log(services)
     local commands_of_plugin = new_usher(state, services)
     local definition = plugin_loader.load {

@@ -94,7 +94,8 @@ local HEADER_BYTES_MAX = 16 << 10
 -- The server writes these headers, because they describe the connection or delimit the body.
 local RESERVED = { ["connection"] = true, ["content-length"] = true, ["date"] = true, ["keep-alive"] = true,
     ["te"] = true, ["trailer"] = true, ["transfer-encoding"] = true, ["upgrade"] = true }
--- A route's page shares its origin with the staff page, so by default it cannot run inline or foreign scripts.
+-- The default content security policy for the pages that a plugin serves. They share their origin with the staff page,
+-- so they must not run inline scripts or scripts from other sites.
 local PAGE_POLICY = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
     .. "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'self'\r\n"
 

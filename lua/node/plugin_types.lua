@@ -13,7 +13,8 @@ function plugin(spec) end
 --- The handler of a plugin's job. If it raises an error or returns `nil, message`, the job is attempted again later.
 ---@alias JobHandler fun(ctx: PluginContext, job: RunningJob): any, ...
 
--- In a plugin, `command` defines both kinds of commands, so the first argument of `run` may be used as either.
+-- A plugin's `command` defines both transaction commands, whose `run` receives a Tx, and node commands, whose `run`
+-- receives a Context. The editor cannot tell them apart, so this type has the members of both.
 ---@class (partial) Context: PluginContext, Tx
 
 --- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each of its methods is one

@@ -13,13 +13,14 @@ local function send(ctx, bytes)
     end
 end
 
---- The parts that can be downloaded. Each function receives the node library, the command's context, and the log
+--- The handlers of `policy download PART`, by part. Each receives the node library, the command's context, and the log
 --- indices from the command line.
 local parts = {}
 
 --- Returns the range of the log that is needed to replay the entries after `index`.
 function parts.window(node, _, index)
-    node.read() -- Include all acknowledged writes. Without a quorum, use what this node has.
+    -- Catch up with all acknowledged writes. If that fails for lack of a quorum, continue with this node's log.
+    node.read()
     local window = node.replay.window(index)
     window.now, window.version = now(), node.status().version
     return window
@@ -59,7 +60,7 @@ end
 
 local NUMBERS = { window = 1, log = 2, rejections = 0, snapshot = 1 }
 
---- Runs `policy download PART [INDEX...]`, and returns the results of a node command.
+--- Runs `policy download PART [INDEX...]`. Returns the response, or nil, message, code and hint.
 ---@param node table
 ---@param ctx table
 ---@param words string[]

@@ -64,7 +64,7 @@ end
 local function table_arguments(name, arguments)
     local definition = host.define(name)
     local words = {}
-    if not definition then -- The service reports the unknown command and suggests a similar name.
+    if not definition then -- Send the unknown command anyway, so that the node's error can suggest a similar name.
         for _, value in ipairs(arguments) do words[#words + 1] = to_argument(value) end
         return command_line(name, {}, words)
     end
@@ -122,8 +122,8 @@ local function table_arguments(name, arguments)
     return command_line(name, options, words)
 end
 
---- Converts the Lua arguments of a call to a command's argument list. The call of table_arguments must stay a tail
---- call, so that its error reports the line in the user's script.
+--- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
+--- table_arguments must be called as a tail call, so that its errors point at the user's script.
 local function call_arguments(name, first, ...)
     if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end
     if first == nil then return { name } end
@@ -152,7 +152,8 @@ local function has_option(name, option)
     return false
 end
 
---- Returns a command's response as one page of a list. Raises an error if the command failed or did not return a list.
+--- Returns `page`, a command's response, if it is a list. Raises an error if the command failed or returned anything
+--- else.
 local function checked_page(name, page, message, code, hint)
     if page == nil then raise_rejection(message, code, hint) end
     if type(page) ~= "table" or not json.is_list(page) then
@@ -263,7 +264,7 @@ end
 M.usher = setmetatable({ call = call }, {
     __index = function(_, key)
         if type(key) ~= "string" then return nil end
-        -- A user's command named "each" takes precedence.
+        -- `usher.each` is the list iterator, unless the user has defined a command named "each".
         if key == "each" and not host.define "each" then return each end
         local name = key:gsub("_", "-")
         return function(...)
@@ -316,7 +317,8 @@ end
 ---@param duration number|string Seconds, or a duration such as "500ms".
 function M.sleep(duration) host.sleep(milliseconds(duration, "sleep", 2)) end
 
--- The parentheses below prevent tail calls, because the host functions report errors two stack levels up.
+-- The functions below wrap their calls to `host` in parentheses, to prevent tail calls. A tail call would make an error
+-- point at the wrong line of the user's script.
 
 --- Registers `f` as a handler for a hook. Without `f`, it lists the hook's handlers.
 ---@param name "commit"|"leader"|"member"|"start"|"stop"|"snapshot"|"restore"|"policy"
@@ -405,7 +407,8 @@ for _, level in ipairs { "debug", "info", "warn", "error" } do
 end
 
 --- Displays the results of a Lua chunk and returns the first one. If the results are `nil, message, code`, it raises
---- them as an error instead. Nil values are displayed only if `whole` is true, as it is for a console statement.
+--- them as an error instead. Nil results are displayed only if `whole` is true, which is the case for a console
+--- statement but not for a script.
 local function echo(results, whole)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
         raise_rejection(results[2], results[3], results[4])
@@ -419,7 +422,8 @@ local function echo(results, whole)
     return results[1]
 end
 
---- Runs a compiled console statement, displays its results, and passes the first one to `remember`.
+--- Runs a compiled console statement, and displays its results. `remember` stores the first result in the console
+--- variable `_`.
 function M.statement(chunk, remember)
     local value = echo(table.pack(chunk()), true)
     if value ~= nil then remember(value) end
@@ -428,7 +432,8 @@ end
 --- Runs a script and displays the values that it returns.
 function M.script(chunk) echo(table.pack(chunk())) end
 
---- Runs a command that was typed in the console, displays the response, and passes it to `remember`.
+--- Runs a command that was typed in the console, and displays the response. `remember` stores the response in the
+--- console variable `_`.
 function M.command(remember, ...)
     local text, response, code, hint = host.ask(...)
     if text == nil then raise_rejection(response, code, hint) end
@@ -443,7 +448,8 @@ local function error_message(what)
     return tostring(what.message or "rejected")
 end
 
---- The body of the coroutine for on() and every(). It calls `f` for each payload, and continues after an error.
+--- Runs the event loop of a handler that a script has registered with on() or every(). It calls `f` for each event. An
+--- error in `f` is logged and does not end the loop.
 function M.handler(f)
     while true do
         local text, missed = host.next()
@@ -524,7 +530,8 @@ function M.complete_run(f, prefix, ctx)
     host.emit("value", json.encode(words), "")
 end
 
---- Extracts the `run` and `complete` functions from a command's definition. C stores the other fields.
+--- Returns the Lua functions in a script's command definition: `run`, and the tab completion function of each argument
+--- by name. The C code stores the definition's other fields.
 function M.functions(definition)
     local complete = {}
     for key, argument in pairs(definition.args or {}) do
@@ -545,7 +552,8 @@ end
 
 local ITEMS_PER_ENCODE = 500
 
---- Encodes a response. A long list is encoded in parts, so that the node can pause the command in between.
+--- Encodes a response as JSON. A long list is encoded in parts, because the node can pause a command only between calls
+--- to the encoder.
 local function encode_response(value)
     if not is_list(value) or #value <= ITEMS_PER_ENCODE then return json.encode(value) end
     local parts = {}
@@ -568,8 +576,8 @@ function M.node_command(run, ctx, req)
     function ctx.row(_, value) host.emit("row", json.encode(value), "") end
     function ctx.columns(_, list) host.emit("columns", json.encode(json.list(list)), "") end
     function ctx.frame(_, kind, text) host.emit(kind, text, "") end
-    -- For an endless stream: sends the command with which the client can resume on another node. It also serves as a
-    -- heartbeat, so the command must send it at least every 5 s.
+    -- Sends the command line with which the client can continue a stream such as `watch` on another node. The client
+    -- also treats it as a heartbeat, so a streaming command must call this at least every 5 s.
     function ctx.resume(_, ...) host.emit("resume", table.concat({ ... }, "\n"), "") end
     ctx.streams = host.listens()
     local value, message, code, hint = run(ctx, req)

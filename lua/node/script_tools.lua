@@ -166,7 +166,7 @@ local function iso_date(text, order)
     if not first or #first ~= 4 and #third ~= 4 then
         return nil, ("`%s` is not a date; write it like 2027-05-01 19:30"):format(text:sub(1, 64))
     elseif #first ~= 4 then
-        order = order or separator == "." and "dmy" -- No country writes the month first with dots.
+        order = order or separator == "." and "dmy" -- Dates with dots always start with the day.
         if not order then
             return nil, ("`%s` may start with the day or the month; use --date-order dmy or mdy")
                 :format(text:sub(1, 64))

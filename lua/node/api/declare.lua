@@ -21,7 +21,7 @@ local types, section = M.types, ""
 ---@param heading string
 function M.section(heading) section = heading end
 
---- Declares a name for a type expression.
+--- Declares a response type that is an alias for a type expression, such as "Order|More".
 function M.alias(name, expression, description)
     types[#types + 1] = { name = name, section = section, description = description, is = expression }
 end

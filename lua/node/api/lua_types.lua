@@ -34,7 +34,8 @@ end
 
 local function one_line(text) return ((text or ""):gsub("%s+", " ")) end
 
---- Returns the annotation of a field. `public` keeps a name such as `private` from being read as a keyword.
+--- Returns a LuaCATS `@field` line. The explicit `public` is needed for a field named `private`, for example, whose
+--- name would otherwise be read as a keyword.
 local function field(name, kind, description)
     local plain, optional = name:match "^(.-)(%??)$"
     if not plain:find "^[%a_][%w_]*$" and plain ~= "[string]" then name = ("[%q]%s"):format(plain, optional) end
@@ -58,6 +59,7 @@ local function add_response(lines, declaration)
     lines[#lines + 1] = ""
 end
 
+--- Returns the LuaCATS type of a command's argument. An argument with several values also accepts a list.
 local function argument_type(argument)
     local kind = ARGUMENT_TYPES[argument.type] or "string|integer"
     if argument.choices then kind = '"' .. table.concat(argument.choices, '"|"') .. '"' end
@@ -92,7 +94,7 @@ usher[%q] = function(arguments) end
     end
 end
 
---- Returns a file of annotations.
+--- Returns the text of a LuaCATS file that declares all response types, and a function `usher.NAME` for each command.
 ---@param commands table[] The definitions, as the command `commands` lists them.
 ---@return string
 function M.text(commands)

@@ -20,7 +20,8 @@ local function sentence(text) return (text:gsub("^%l", string.upper):gsub("[^.]$
 
 local ARGUMENT_TYPES = { int = "integer", money = "integer", bool = "boolean", json = "any" }
 
--- These arguments accept more forms in JSON than their type implies.
+-- The types of the arguments that accept more kinds of JSON values than their declared type implies, by "COMMAND
+-- ARGUMENT".
 local WIDER_TYPES = {
     ["add-event chart"] = "string|table<string, any>[]|table<string, any>",
     ["deploy-policy source"] = "string|table<string, string>",
@@ -185,8 +186,8 @@ local function argument_names(route, command)
     return guest and table.concat(guest.args, " ") .. (guest.contact and " contact" or "") or route.arguments or ""
 end
 
--- Builds a route description for a command that guests may call, for use if routes.lua does not describe the route. The
--- route has the command's response type.
+-- Describes the /shop/ route of a command that guests may call, in the format of the entries in routes.lua. An entry
+-- there for the same route takes precedence.
 local function guest_route(command)
     local typed = command.response and pcall(schema.of, command.response)
     return { command.read and "GET" or "POST", "/shop/" .. command.guest.route, "shop." .. command.name,
