@@ -40,7 +40,8 @@ function M.encode(rows, options)
         local cells = {}
         for i = 1, #(names or row) do cells[i] = M.cell(row[names and names[i] or i]) end
         local line = table.concat(cells, separator)
-        lines[#lines + 1] = (line == "" and '""' or line) .. "\r\n" -- Readers skip an empty line.
+        -- A single empty cell is written as "", because CSV readers skip empty lines.
+        lines[#lines + 1] = (line == "" and '""' or line) .. "\r\n"
     end
     if columns then add_line(columns) end
     for _, row in ipairs(rows) do add_line(row, columns) end

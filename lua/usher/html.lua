@@ -94,8 +94,8 @@ function states.code(position, text, at)
     return after
 end
 
---- Returns the context in which a template value would be inserted at the parser state `position`: "text", "attribute",
---- or "url" if the value could set a URL's scheme. Returns nil if no value is safe there.
+--- Returns where in the HTML a `{{name}}` tag stands, given the parser state `position`: "text", "attribute", or "url"
+--- if the value could set a URL's scheme. Returns nil if escaping cannot make a value safe there.
 local function value_context(position)
     if position.state == "text" then return "text" end
     local name = position.attribute
@@ -179,7 +179,8 @@ local function render_value(node, value)
     return scheme and not SAFE_SCHEMES[scheme:lower()] and "#" or M.escape(text)
 end
 
---- Returns the items for which a section renders, given the section's value.
+--- Returns the items over which a `{{#name}}` section repeats. A list is returned unchanged. nil, false and "" render
+--- nothing, and any other value renders once.
 local function section_items(value)
     if type(value) == "table" and (value[1] ~= nil or next(value) == nil) then return value end
     return { value ~= "" and value or nil }

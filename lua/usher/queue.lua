@@ -29,7 +29,8 @@ local AHEAD_MAX, STEP, MINUTE_MS = 1000, 100, 60000
 local function key_prefix(event) return ("queue:%s:"):format(event.id) end
 local function customer_key(event, customer) return key_prefix(event) .. "c:" .. customer end
 local function line_prefix(event) return key_prefix(event) .. "l:" end
-local function quota_key(event) return ("queue:%s"):format(event.id) end -- Stores the current minute's quota.
+-- The key under which the number of admissions left in the current minute is stored.
+local function quota_key(event) return ("queue:%s"):format(event.id) end
 
 --- Defines a client command of the waiting room, whose arguments are an event and a customer.
 local function queue_command(name, summary, run)
@@ -94,7 +95,8 @@ local function join(tx, req, spec)
     if not entry or (entry.until_ms and entry.until_ms <= tx.now) then
         local early = tx.now < spec.opens(req.event)
         local key
-        repeat -- The random number decides the order. Clients can neither choose it nor see it.
+        -- Keys sort in queue order: early joiners at random, and then later ones by arrival. Retry if the key is taken.
+        repeat
             key = line_prefix(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
                 or ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999)))
         until not tx:get(key)

@@ -16,7 +16,8 @@ local property = require "usher.test.property"
 ---@class (partial) luassert
 ---@field [string] function
 
--- Under plain busted, this searcher lets specs require Usher's modules by their former names.
+-- Lets specs require Usher's modules by the older names that engine/former_names.lua lists. `usher policy test` does
+-- this in C, so only plain busted needs this searcher.
 table.insert(package.searchers, function(module)
     local name = require("engine.former_names")[module:gsub("%.", "/")]
     if not name then return nil end

@@ -6,7 +6,8 @@ local url = require "usher.url"
 local M = {}
 
 local ORDERS_MAX = 50
-local GUEST_ATTEMPTS_MAX = 6 -- Each attempt prolongs the hold, so this bounds how long a guest can block seats.
+-- The most payment attempts for one order. Each prolongs the hold, so this limits how long a guest can block seats.
+local GUEST_ATTEMPTS_MAX = 6
 local OUTAGE_ATTEMPTS = 1000 -- The most retries of the job `outage`. Together they last about a week.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
@@ -16,8 +17,9 @@ local function problem(code, detail)
     return { status = HTTP_STATUSES[code] or 503, body = { code = code, detail = detail } }
 end
 
---- Logs why the provider could not be used, and returns the error response for the buyer. It also adds the job
---- `outage`, which keeps failing until the provider responds again, so that `doctor` on every node reports the outage.
+--- Handles an unreachable payment provider: logs the reason and returns the error response for the buyer. It also adds
+--- the job `outage`, which pings the provider and fails until it responds again. `doctor` reports that failing job on
+--- every node.
 local function provider_unavailable(provider, ctx, why)
     ctx.log.warn("the provider is unavailable: " .. tostring(why))
     if provider.ping then pcall(ctx.enqueue, ctx, "outage", nil, { key = "outage", attempts = OUTAGE_ATTEMPTS }) end
@@ -40,7 +42,8 @@ local function lookup_failed(message, code)
     return problem("NOTFOUND", "there is no such payment")
 end
 
---- Returns this provider's attempt with the ID in the path, or nil and an error response.
+--- Returns the payment attempt whose ID is in the request's URL path, if it belongs to this provider. Otherwise returns
+--- nil and an error response.
 local function attempt_in_path(ctx, req)
     local attempt, message, code = ctx.usher.payment { req.params.payment }
     if attempt and attempt.provider == ctx.name then return attempt end
@@ -107,9 +110,9 @@ local function checkout_details(ctx, req, attempt, orders)
     return details
 end
 
---- Creates the provider's checkout for a new payment attempt, and returns the response. If the checkout cannot be
---- created, it closes the attempt, so that the buyer can try again at once. If the provider was unreachable, the
---- attempt is discarded and does not count toward any limit.
+--- Asks the provider to create a checkout for a new payment attempt, and returns the HTTP response for the buyer. If
+--- that fails, the attempt is closed, so that the buyer can try again at once. If the provider was unreachable, the
+--- attempt is also discarded, so that it does not count toward any limit.
 local function create_checkout(provider, ctx, attempt, details)
     local reached, started, refusal = pcall(provider.start, ctx, attempt, details)
     if not (reached and started) then

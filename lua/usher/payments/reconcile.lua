@@ -4,8 +4,9 @@ local sync = require "usher.payments.sync"
 
 local M = {}
 
---- Returns a table that maps the provider's ID of each payment in the ledger to the amounts `received` and `returned`
---- (refunded or charged back). It reads all entries since `from`, because refunds can come after the period.
+--- Sums up the ledger for each of this provider's payments. Returns a table from the provider's payment ID to the
+--- amounts `received` and `returned` (refunded or charged back). It reads all entries since `from` with no end time,
+--- because a refund can come long after its payment.
 local function ledger_totals(ctx, from)
     local totals = {}
     for entry in ctx.usher.each("ledger", { from = from }) do
@@ -31,10 +32,12 @@ local function returned_at_provider(provider, ctx, payment)
     return returned
 end
 
---- Compares a payment at the provider, of which `returned` was paid back, with its totals in the ledger (`recorded`, or
---- nil). Returns the kind of difference, the provider's amount and the ledger's amount, or nil if the two agree.
+--- Compares one payment in the provider's records with the ledger. `returned` is the amount that the provider has paid
+--- back, and `recorded` has the ledger's totals or is nil. Returns the kind of difference, the provider's amount and
+--- the ledger's amount, or nil if they agree.
 local function compare(payment, returned, recorded)
-    if not recorded and returned >= payment.amount then return nil end -- Staff have refunded an unmatched payment.
+    -- A payment that was never recorded and has been refunded in full is not a difference.
+    if not recorded and returned >= payment.amount then return nil end
     if not recorded then return "not in the ledger", payment.amount, 0 end
     if recorded.currency ~= payment.currency then return "different currency", payment.amount, recorded.received end
     if recorded.received ~= payment.amount then return "different amount", payment.amount, recorded.received end

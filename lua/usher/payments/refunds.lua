@@ -5,9 +5,9 @@ local deny = require("engine.policy").deny
 local M = {}
 
 local REFUND_ATTEMPTS = 1000 -- A refund is retried for about a week before its job is dead.
---- Some providers keep returning a failed response for the same idempotency key, so the key changes after this many
---- failures. By then, minutes have passed since the last request, and the provider's list of refunds shows whether that
---- request took effect.
+--- The number of attempts of a refund job that use the same idempotency key. The key must change eventually, because
+--- some providers keep replaying a failed response for it. Changing it is safe by then: minutes have passed since the
+--- last request, so the provider's list of refunds shows whether that request took effect.
 local ATTEMPTS_PER_KEY = 20
 
 --- Returns the provider's ID of a payment, which is the first word of the payment's reference in the ledger. The
@@ -18,12 +18,12 @@ function M.provider_reference(ledger_reference) return ledger_reference and ledg
 
 -- ---- Recording money that went back ----
 
---- Returns one record for each order that has a share of a payment. It starts with `orders`, and follows transfers to
---- the orders that were split off from them. A record has the `order`, the payment's ledger `entry`, the amount `left`
---- to refund, and the amounts already refunded (`returned`) by reference.
+--- Finds the orders that hold money from one payment: those in `orders`, and any that were split off from them. Returns
+--- a list of records. Each has the `order`, the payment's ledger `entry`, the amount `left` to refund, and the amounts
+--- already `returned`, by the provider's refund ID.
 local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
-    for _, order in ipairs(orders) do -- The list grows while it is read.
+    for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
         local by_entry = {}
         for _, entry in ipairs(not seen[order] and tx:ledger(order) or {}) do
             local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
@@ -46,8 +46,8 @@ local function holders_of(tx, method, payment_reference, orders)
     return holders
 end
 
---- Records the part of a refund or chargeback that the ledger does not have yet, spread over the orders in `holders`
---- (see holders_of). Returns the amount that it could not record.
+--- Records a refund or chargeback in the ledger, except for any part that is already recorded. The amount is spread
+--- over `holders`, the orders that hold money from the payment. Returns the amount that could not be recorded.
 local function record_return(tx, holders, req)
     local missing = req.amount
     for _, holder in ipairs(holders) do missing = missing - (holder.returned[req.reference] or 0) end
@@ -110,8 +110,8 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records the refund or chargeback `one` in the ledger, or its reversal if its status is "failed". `payment` is the
---- provider's ID of the original payment, and `orders` lists the orders that it paid for.
+--- Records a refund or chargeback (`one`) in the ledger. If its status is "failed", its reversal is recorded instead.
+--- `payment` is the provider's ID of the original payment, and `orders` lists the orders that it paid for.
 ---@param one ProviderReturn
 local function record(ctx, orders, payment, one)
     local arguments = { payment = payment, reference = one.reference, amount = one.amount,
@@ -134,7 +134,7 @@ function M.record_external(provider, ctx, attempt, returns)
     for _, one in ipairs(returns or M.returns_of(provider, ctx, payment)) do
         if attempt.status == "unmatched" then
             returned = returned + (one.status == "made" and one.amount or 0)
-        -- Refunds with a `key` were started by a refund job, which records them itself.
+        -- A successful refund with a `key` is skipped, because Usher's refund job started it and records it.
         elseif one.status == "failed" or one.status == "made" and not one.key then
             record(ctx, orders, payment, one)
         end
@@ -144,9 +144,9 @@ end
 
 -- ---- Refunds that Usher owes ----
 
---- Returns the `refund` hook, which adds a job for each refund that becomes due on a payment made with this provider.
---- The refund's key is derived from the ledger entry and not from the job's ID, because a job gets a new ID each time
---- it repeats.
+--- Returns the plugin's `refund` hook, which adds a job whenever a payment made with this provider must be refunded.
+--- The job's `key` identifies the refund at the provider. It is derived from the ledger entry, because the job's ID
+--- changes each time the job repeats.
 ---@param provider PaymentProvider
 function M.hook(provider)
     return function(tx, _, entry)
@@ -168,20 +168,20 @@ local function owed_of_payment(entries, payment)
     return owed
 end
 
---- Returns the amount that must still be refunded for `owed`, the data of a refund job. It first records `returns`, the
---- payment's refunds and chargebacks at the provider, in the ledger.
+--- Returns the amount that a refund job must still pay back. `owed` is the job's data. `returns` lists the payment's
+--- refunds and chargebacks at the provider. They are recorded in the ledger first, because they may reduce the amount.
 local function still_owed(provider, ctx, owed, returns)
     if #returns > 0 then
         local attempt, message, code = ctx.usher.payment { owed.reference, provider = ctx.name }
-        assert(attempt or code == "NOTFOUND", message) -- Staff can record a payment without an attempt.
+        assert(attempt or code == "NOTFOUND", message) -- NOTFOUND is normal for a payment that staff recorded manually.
         if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
     end
     return math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
 end
 
---- Returns this job's refund at the provider, and starts the refund if it does not exist yet. Returns nil if nothing
---- needs to be refunded any more. If a refund by staff is pending, or an earlier refund by Usher has failed, it returns
---- that refund instead of starting another.
+--- Returns the provider's refund for a refund job, and starts that refund if it does not exist yet. Returns nil if
+--- nothing is owed any more. No refund is started while one by staff is pending or after an earlier one by Usher has
+--- failed. That other refund is then returned instead.
 local function find_or_start_refund(provider, ctx, job)
     local owed, obstacle = job.data, nil
     local returns = provider.refunds(ctx, owed.reference)

@@ -5,8 +5,8 @@ local refunds = require "usher.payments.refunds"
 
 local M = {}
 
--- An attempt is extended only by more than this. A smaller difference from the provider's expiry time is treated as
--- clock skew.
+-- A payment attempt is extended only if the provider's checkout ends more than this many ms later. A smaller difference
+-- is treated as clock skew.
 local EXTENSION_MS_MIN = 60000
 -- The longest duration of an attempt, which is below the 30 days that `set-payment` allows.
 local ATTEMPT_MS_MAX = 29 * 86400000
@@ -25,7 +25,8 @@ end
 --- Settles a payment attempt with the payment that the provider reports, and returns the updated attempt. It logs a
 --- warning if the resulting status is not "paid".
 local function settle(ctx, attempt, payment)
-    -- The webhook for an early refund may have been ignored, because the payment's ID was not known yet.
+    -- If the payment already has refunds, add a job that records them. Their webhooks may have been ignored, because
+    -- the payment's ID was not known yet.
     if payment.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
     local settled = assert(ctx.usher.settle { attempt.payment, payment.amount, payment.currency,
         reference = payment.reference })
@@ -42,7 +43,8 @@ end
 ---@return boolean is_final False while money can still arrive.
 function M.attempt(provider, ctx, attempt)
     if attempt.received then return attempt, true end
-    -- An attempt without a reference cannot be paid, because the buyer never received the checkout's URL.
+    -- An attempt has no `reference` if no checkout was stored for it. It cannot be paid, because the buyer never
+    -- received a URL, so the provider is not asked.
     local unstarted = { status = attempt.expires_at > ctx.now() and attempt.status == "open" and "open" or "expired" }
     local state = attempt.reference and provider.fetch(ctx, attempt) or unstarted
     if state.status == "paid" then return settle(ctx, attempt, state), true end
@@ -54,7 +56,7 @@ function M.attempt(provider, ctx, attempt)
     return assert(ctx.usher.expire_payment { attempt.payment, failed = state.status == "failed" }), true
 end
 
---- Updates a payment attempt like M.attempt. If the attempt was already paid, it also records the payment's refunds and
+--- Updates a payment attempt from the provider. If the attempt was already paid, it records the payment's refunds and
 --- chargebacks.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
@@ -68,8 +70,9 @@ end
 ---@param id string The attempt's ID.
 function M.start_polling(ctx, id) ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll }) end
 
---- Returns the handler of the job that polls an attempt until its outcome is final. A job with `returns` instead waits
---- until the attempt is settled, and then records its refunds and chargebacks.
+--- Returns the handler of the job `poll`, which asks the provider about a payment attempt until its outcome is final.
+--- If job.data.returns is set, the job instead waits until the payment is recorded, and then records its refunds and
+--- chargebacks.
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)

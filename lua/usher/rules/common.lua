@@ -92,21 +92,24 @@ end
 --- Validates and parses one required parameter.
 ---@return any
 function M.need(rule, name, kind, value)
-    local read = parse_parameter(3, rule, name, kind, value) -- A tail call would change the error's stack level.
+    -- Not a tail call, so that an error points at the right line.
+    local read = parse_parameter(3, rule, name, kind, value)
     return read
 end
 
 M.misuse = misuse
 
---- The request verbs that rules about a party's size or makeup evaluate. The list includes `confirm`, because the
---- customer may have released seats since the hold was created, and rules never evaluate a release.
+--- The kinds of request (`ask.verb`) that rules about a party's size or makeup check: new orders, moves and
+--- confirmations. Confirmations are included because the customer may have released seats from the hold, and no rule
+--- checks a release.
 M.PARTY = { "take", "reseat", "confirm" }
 
---- The verbs for per-customer limits. They include `give`, because a transferred order counts for its new customer.
+--- The kinds of request (`ask.verb`) that per-customer limits check: new orders, moves and transfers. Transfers
+--- (`give`) are included because the order then counts for its new customer.
 M.GETS = { "take", "reseat", "give" }
 
---- Returns whether the order that the request `ask` changes already belongs to the customer. If so, the customer's seat
---- counts already include that order.
+--- Returns whether the request `ask` changes an order that the customer already owns. If so, the customer's seat counts
+--- already include that order.
 ---@param ask Ask
 ---@return boolean
 function M.has_order(ask) return ask.order ~= nil and ask.verb ~= "take" and ask.verb ~= "give" end
@@ -146,8 +149,7 @@ function M.adds_nothing(ask, count)
     return ask.verb == "reseat" and count(ask.gains, ask.event) <= count(ask.leaves, ask.event)
 end
 
---- Returns whether the request `ask` is a move in which the order gets (`ask.gains`) as many places at the event as it
---- gives up (`ask.leaves`).
+--- Returns whether the request `ask` moves an order to other places without changing how many it has at the event.
 ---@param ask Ask
 ---@return boolean
 function M.keeps_size(ask)
@@ -230,8 +232,9 @@ local function days_from_start(event, days)
     return time_zone.add_days(zone or "UTC", start, days)
 end
 
---- Parses an absolute time, or a signed duration relative to the event's start, into a function that returns the time
---- for an event. Days ("-30d") are calendar days in the event's zone, and all other units ("-48h") are elapsed time.
+--- Parses a time parameter of a rule, and returns a function that computes the time for a given event. The value is an
+--- absolute time, or an offset from the event's start. An offset in days ("-30d") counts calendar days in the event's
+--- zone, and any other ("-48h") counts elapsed time.
 ---@param value integer|string
 ---@return nil|fun(event: Event): integer
 ---@return string? zone_error The error message if the time names a zone that cannot be loaded.

@@ -41,9 +41,9 @@ local function ended_holds(tx, ask, since)
     return out
 end
 
---- Returns when the customer's current streak of holds on a seat began. `list` has the seat's ended holds, most recent
---- first. A gap of at least `cooldown` breaks a streak. Returns nil if the last hold ended at least `cooldown` before
---- `now`.
+--- Returns when the customer began an unbroken series of holds on a seat, or nil if their last hold ended at least
+--- `cooldown` before `now`. `list` has the customer's ended holds of that seat, most recent first. A gap of at least
+--- `cooldown` breaks a series.
 local function since(list, now, cooldown)
     local first
     for _, hold in ipairs(list) do
@@ -70,7 +70,8 @@ function M.rehold(spec)
         name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
         check = function(tx, ask)
             if ask.after == "booked" then return true end
-            local held_since = ask.order and ask.order.first_held_at or tx.now -- An extended hold began before now.
+            -- For an extension, use the time when the hold began.
+            local held_since = ask.order and ask.order.first_held_at or tx.now
             local ended = ended_holds(tx, ask, math.max(held_since - cooldown - (lifetime or 0), 0))
             for _, place in ipairs(requested_places(ask)) do
                 local first = place.seat and since(ended[place.label], held_since, cooldown)

@@ -157,7 +157,8 @@ function M.quota(types, spec)
             for _, kind in ipairs(names) do
                 local more = count_tickets(ask.seats, ask.event, kind)
                 if more > 0 and ask.order and ask.verb ~= "take" then
-                    -- A swap is evaluated after it has been applied, so the counts already include its tickets.
+                    -- Count only the tickets that the change adds. For a swap (`ask.exchange`), `ask.order` already has
+                    -- its new seats, so compare the places gained and given up instead.
                     more = ask.exchange
                         and count_tickets(ask.gains, ask.event, kind) - count_tickets(ask.leaves, ask.event, kind)
                         or more - count_tickets(ask.order.seats, ask.event, kind)
@@ -207,7 +208,7 @@ end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.
 local function reject_exempt(roles)
-    if type(roles) == "table" then -- If `exempt` is a number, it is the percentage for an area with that name.
+    if type(roles) == "table" then -- A number is allowed: it is the percentage for an area named "exempt".
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end

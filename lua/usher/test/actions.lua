@@ -86,7 +86,7 @@ local function pick_occupied_seat(crowd, event)
     end
 end
 
--- Returns whether a place of an order is in a standing area.
+-- Returns whether an item of an order is in a standing area rather than a numbered seat.
 local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
@@ -108,8 +108,8 @@ local function pick_order(crowd)
     return ref, order.seats
 end
 
--- Picks one seat or group of standing places of an earlier order. Returns the order's reference, that item, and a
--- random count from 1 to the item's number of places.
+-- Picks a random item of an earlier order: a seat, or some places in a standing area. Returns the order's reference,
+-- such as "$17", the item, and a random count from 1 to the item's number of places.
 ---@return string? reference
 ---@return any place
 ---@return any count

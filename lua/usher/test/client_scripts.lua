@@ -31,7 +31,8 @@ local function run_text(owner, text, arguments, folder)
     local globals = setmetatable({ arg = arguments }, { __index = vm.globals })
     local context = { host = host, chunks = vm.chunks, globals = globals, dry_run = false,
         modules = setmetatable({}, { __index = function(_, file) return read_file(folder .. file) end }),
-        command_kind = function() return nil end } -- Batches then send their commands one by one.
+        -- No command counts as a write, so script.batch sends its commands one by one.
+        command_kind = function() return nil end }
     local ok, result, message, code = pcall(vm.require "node.client_script", context,
         function() return vm.chunks.compile(text, arguments[0], globals)() end)
     local run = { status = exited.status or 0, output = table.concat(lines) }

@@ -1,5 +1,5 @@
---- Loads the C part of the test helpers, the module "usher.house" (src/policy/trial/house.h). The usher binary preloads
---- it. Under plain busted it comes from usher_house.so, which is built next to the binary.
+--- Returns the loader of the test helpers' C module "usher.house" (src/policy/trial/house.h) from usher_house.so, which
+--- is built next to the binary. Only plain busted needs this, because the usher binary has the module built in.
 local function loadable()
     local candidates = {}
     local function add(path) candidates[#candidates + 1] = path end

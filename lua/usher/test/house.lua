@@ -35,7 +35,8 @@ House.__index = House
 
 local vm_cache = {}
 
---- Returns the VM for a policy bundle, or nil and a message if it does not load. VMs are reused, as on a real node.
+--- Returns a Lua VM that has loaded the policy files in `bundle`, or nil and a message if they do not load. Each VM is
+--- cached and reused, as on a real node.
 ---@return userdata|nil vm
 ---@return string|nil message
 local function load_vm(bundle, version)
@@ -55,8 +56,9 @@ local function exists(path)
     return file ~= nil
 end
 
---- Returns the bundle for the option `policy`, which is Lua source or a path. A relative path is looked up next to the
---- spec file first, and then in the working directory.
+--- Returns the packed files of the policy that a test gives as Lua source or as a path. A relative path is looked up
+--- next to the spec file first, and then in the working directory. The default is the policy.lua next to the spec, or
+--- nil if there is none.
 local function bundle_of(policy)
     local _, spec = words.caller()
     local folder = spec and spec:match("^(.*)/[^/]*$") or "."
@@ -191,8 +193,8 @@ function M.fill(self)
     self.store = core.store(options.feature_level)
     self.vm:seed(options.seed or 1)
     self.now = self.start
-    -- `named` maps names from House:play to order IDs, and `newest` maps customers to their last order ID. `lost` maps
-    -- a name to the reason why its command created no order.
+    -- `named` maps the order names in a House:play script to order IDs. If the command for a name was rejected, `lost`
+    -- has the reason instead. `newest` maps each customer to the ID of their last order.
     self.named, self.newest, self.lost = {}, {}, {}
     self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
@@ -275,8 +277,8 @@ local function expand(self, word)
     return self.named[name] or self.newest[name] or word
 end
 
---- Runs one command and returns the C binding's results unchanged: true, the JSON response and order IDs, or false, the
---- error code, message, hint and fields.
+--- Runs one command and returns its undecoded results. On success, they are true, the JSON response and up to two order
+--- IDs. On failure, they are false, the error code, the message, the hint and the error's extra JSON members.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand(self, word) end
@@ -288,7 +290,7 @@ function House:raw(line, user, vm)
             self.newest[list[3]] = b
         end
     end
-    return ok, a, b, c, d, unknown -- `unknown` is true if there is no such command, which is a bug in the test.
+    return ok, a, b, c, d, unknown -- `unknown` is true if the command does not exist.
 end
 
 --- Returns the ID of the order that the command `verb` created, or nil. `one` and `two` are the order IDs in the
@@ -379,7 +381,7 @@ end
 local function rejection_text(rejection)
     local out = rejection.code .. " " .. rejection.message
     if rejection.hint then out = out .. "; " .. rejection.hint end
-    if rejection.traceback and not rejection.dry_run then -- The hint of a dry run already has it.
+    if rejection.traceback and not rejection.dry_run then -- For a dry run, the hint already has the traceback.
         out = out .. "; traceback: " .. table.concat(rejection.traceback, " | ")
     end
     return out .. (rejection.seat and "; seat " .. tostring(rejection.seat) or "")
@@ -450,7 +452,7 @@ local function first_mismatch(want, got)
     end
 end
 
---- Returns an expected rejection as a table. A string is short for { rule = NAME }.
+--- Converts the `want` argument of House:grants or House:refuses to a table. A string is short for { rule = NAME }.
 local function options_of(want)
     if type(want) == "string" then return { rule = want } end
     return want or {}

@@ -10,8 +10,8 @@ local house_of = require "usher.test.house"
 local words = require "usher.test.words"
 local Random = require "usher.test.random"
 
---- `run_with` holds the values of `usher policy test --customers N --seed N`, which override those of every property.
---- With --customers, each property also prints a summary.
+--- `run_with` holds the options --customers and --seed of `usher policy test`. They override the options of every
+--- property test. With --customers, each property test also prints a summary.
 local M = { run_with = {} }
 
 local KEYS = { holds = true, steps = true, customers = true, length = true, party = true, types = true,
@@ -29,12 +29,12 @@ local function check_property(holds, house, step)
     return judge(pcall(holds, house, step))
 end
 
--- After these commands, the rules have not necessarily evaluated the order's remaining seats together.
+-- The commands that change an order without the rules checking all of its remaining seats.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
--- Runs one step, and records the resulting order under the step's number. Returns the step in the form that the
--- property function `holds` receives. If the command was rejected, it returns nil, followed by a message if that
--- rejection must fail the test.
+-- Runs one step of a property test, and names the resulting order after the step's number. On success, it returns the
+-- description of the step that the test's `holds` function receives. After a rejection, it returns nil, plus a message
+-- if the cause is an unknown command or a bug in the policy.
 local function play_step(house, step)
     local done = { line = step.line, user = step.user, judged = {} }
     if step.line[1] == "pass" then
@@ -115,8 +115,9 @@ local function drop_arguments(steps, breaks)
     return steps
 end
 
--- Replaces `best` commands with explicit seats: `best 1 ann 2` becomes `hold 1 ann A4 A5`. Otherwise `best` would
--- choose different seats when an earlier step is removed, and shrinking would get stuck.
+-- Helps to shrink a failing test by replacing `best` commands with explicit seats: `best 1 ann 2` becomes
+-- `hold 1 ann A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the
+-- failure would disappear.
 local function replace_best(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
@@ -225,9 +226,9 @@ local function almost_full(house)
     return all > 0 and free * 20 <= all
 end
 
--- Runs random steps on a reset test fixture until its seats are almost all taken or the step limit is reached. It
--- updates the counters in `total`, and `most` limits total.steps. If the property is violated, returns the reason and
--- the steps.
+-- Resets the test fixture, and runs random steps until almost all seats are taken or the step limit is reached. It
+-- updates the counters in `total`, and stops when total.steps reaches `most`. If the property is violated, it returns
+-- the reason and the steps.
 local function run_once(house, options, random, total, most)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)
@@ -248,7 +249,7 @@ local function run_once(house, options, random, total, most)
         if why then return why, steps end
         if number % 16 == 0 then
             full = almost_full(house) and full + 1 or 0
-            if full == 2 then break end -- Run a few more steps after the house has filled up.
+            if full == 2 then break end -- Stop once two checks in a row have found almost all seats taken.
         end
     end
     total.customers = total.customers + crowd.count

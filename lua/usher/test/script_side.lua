@@ -12,7 +12,7 @@ local M = { SITE = "https://tickets.example" }
 
 local SENDER = "tickets@tickets.example"
 local SCRIPT_USER = { name = "script", access = "admin" }
-local PLUGIN_ROLE = "plugin" -- The same as in src/policy/plugins/plugin_access.h.
+local PLUGIN_ROLE = "plugin" -- The role of a plugin's requests, as in src/policy/plugins/plugin_access.h.
 local SCRIPT_GLOBALS = "usher print show sleep exit now time date log on every check append on_job http mail require"
 local DAY_MS = 86400000
 
@@ -83,8 +83,8 @@ local function decoded(text, ...)
     return (json.decode(text))
 end
 
---- Wraps the script global `usher`, so that a command for which the test has registered a fake calls that fake. All
---- other commands run normally. `side` is the fixture's simulated script host.
+--- Wraps the script global `usher`, so that a command that the test has replaced with House:fake_command calls the
+--- replacement. All other commands run normally. `side` is the fixture's simulated script host.
 local function with_fakes(side, usher)
     local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
     return setmetatable({
@@ -283,8 +283,8 @@ function M.add_script_globals(vm)
     for global in SCRIPT_GLOBALS:gmatch "%S+" do vm.globals[global] = vm.runtime[global] end
 end
 
---- Returns the VM and handlers of the node scripts, followed by those of each enabled plugin in the order of the
---- plugins' names.
+--- Returns a list of the fixture's script VMs, each with its registered handlers. The VM of the node scripts comes
+--- first, followed by those of the enabled plugins, sorted by name.
 ---@return ScriptOwner[]
 function Side:owners()
     self:refresh()

@@ -21,7 +21,8 @@ local function lock(t)
     return setmetatable(t, meta)
 end
 
---- Returns the equivalents of the functions in src/sandbox/chunks.h.
+--- Returns Lua versions of the helpers for loading sandboxed code, which a real node implements in C
+--- (src/sandbox/chunks.h).
 local function new_chunks(globals)
     return {
         lock = lock,
@@ -46,7 +47,8 @@ end
 ---@field require function Loads a built-in module in this VM.
 ---@field runtime table The script runtime.
 
---- Creates a VM whose runtime is built on `host`, which script_runtime.lua describes.
+--- Creates a simulated script VM. `host` has test versions of the functions that C provides on a real node, which
+--- script_runtime.lua lists.
 ---@param host table
 ---@return TestVm
 function M.new(host)

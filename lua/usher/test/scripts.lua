@@ -47,7 +47,8 @@ local function encode_request(options)
     return body, table.concat(lines)
 end
 
---- Returns the status with which a node rejects this request before the route runs, or nil.
+--- Returns the HTTP status with which a node would reject a request before it calls the plugin's route, or nil if the
+--- request is allowed.
 local function rejection_status(route, user, body)
     local needed = LEVELS[route.access]
     if needed > 0 and (not user or user.guest) then return 401 end
@@ -55,7 +56,7 @@ local function rejection_status(route, user, body)
     return #body > route.max_body and 413 or nil
 end
 
---- Runs a route and collects what it sends.
+--- Calls the plugin's HTTP route with the number `position`, and returns its status, headers and body as one table.
 local function serve(instance, position, req)
     local response, parts = { headers = {} }, {}
     local ok, problem = pcall(instance.serve, position, req, {
@@ -93,7 +94,8 @@ function House:request(line, options)
         return { status = allowed == "" and 404 or method == "OPTIONS" and 204 or 405, body = "",
             headers = { allow = allowed ~= "" and allowed or nil } }
     end
-    -- Use the fixture's user only for a view from house:as. Such a view is recognized by having no `store` of its own.
+    -- Without options.user, the request is anonymous, unless `self` came from house:as. Only such an object lacks a
+    -- `store` field of its own.
     local user = options.user and self:as(options.user).user or not rawget(self, "store") and self.user or nil
     local route, body, headers = instance.routes[position], encode_request(options)
     local status = rejection_status(route, user, body)

@@ -165,8 +165,8 @@ function Tx:codes(order) end
 ---@param code string The code, as it was typed.
 function Tx:code_applied(code) end
 
---- Makes the rules evaluate requests as if they came with the given codes and from no user. Use this method to carry
---- out a customer's earlier request during another client's command, as the waiting list does.
+--- Makes the rules see the given voucher or access codes, and no user, instead of those of the current request. Use
+--- this method to carry out a customer's earlier request during another client's command, as the waiting list does.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
@@ -323,8 +323,8 @@ function Tx:order_field(order, name) end
 ---@return Order order The order after the change.
 function Tx:set_order_field(order, name, value) end
 
---- Finds the ticket that a code identifies. An order ID is accepted as a code for all of the order's tickets if the
---- order was booked before feature level 3 and has not been given away or reissued since.
+--- Finds the ticket that a code identifies. For an order that was booked before feature level 3, the order's ID also
+--- works as a code for all of its tickets, until the order is given away or reissued.
 ---@param code string A ticket's code as it was typed, or an order's ID.
 ---@return Order|nil order The order that has the ticket. The ticket is valid only if that order is booked.
 ---@return integer|string|nil position The ticket's position in `order.tickets`, or nil for an order's ID. Without an
