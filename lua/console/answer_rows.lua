@@ -35,7 +35,7 @@ local function seat_of(item) return type(item) == "table" and (item.seat or item
 
 --- Formats a seat or some standing places as a command argument, such as "A1=child" or "FLOOR*3". If `events` is true,
 --- the event's ID is added as a prefix.
-local function word_of(item, events)
+local function format_place(item, events)
     local word = seat_of(item)
     if item.count then word = word .. "*" .. item.count end
     if item.type then word = word .. "=" .. item.type end
@@ -65,7 +65,7 @@ local function cell(context, key, value)
         local parts, events = {}, seat_of(value[1]) and several_events(value)
         for i = 1, extent(value) do
             local item = value[i]
-            parts[i] = item == nil and "nil" or seat_of(item) and word_of(item, events) or cell(context, "", item)
+            parts[i] = item == nil and "nil" or seat_of(item) and format_place(item, events) or cell(context, "", item)
         end
         return table.concat(parts, " ")
     end

@@ -106,7 +106,7 @@ local COMMON = { request = true, ["min-index"] = true }
 
 --- Splits a command's usage line into its parts. Returns the text of each positional argument as a list, and the text
 --- of each option, such as "[--ttl DURATION]", by name.
-local function parts_of(definition)
+local function usage_parts(definition)
     local positionals, options = {}, {}
     local text, at = definition.usage, #definition.name + 1
     while true do
@@ -123,7 +123,7 @@ end
 
 --- Examines the first `count` words of a command line. Returns the number of positional arguments, the set of options
 --- used, and the definition of a final option that still needs its value (or nil).
-local function given(definition, words, count)
+local function count_arguments(definition, words, count)
     local positionals, used, waiting, ended = 0, {}, nil, false
     for i = 2, count do
         local word = words[i]
@@ -190,7 +190,7 @@ function M.file(line, from)
     if not definition or help_of(line) then return nil end
     local words, list = M.words(line), positionals_of(definition)
     return typed_lines.file(line, assert(math.tointeger(tonumber(from))), word_at, function(i)
-        local positionals, _, waiting = given(definition, words, i - 1)
+        local positionals, _, waiting = count_arguments(definition, words, i - 1)
         return waiting or list[math.min(positionals + 1, #list)]
     end)
 end
@@ -212,7 +212,7 @@ local function arguments_of(line)
         local text, after, closed = word_at(line, at)
         if not closed then return {} end
         after = line:match("^%$%b()()%f[%s\0]", at) or after
-        local count, _, waiting = given(definition, texts, #texts)
+        local count, _, waiting = count_arguments(definition, texts, #texts)
         local last = list[#list]
         local argument = waiting or list[count + 1] or last and last.many and last or nil
         words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
@@ -280,8 +280,8 @@ function M.hint(line)
     if not definition or help_of(line) then return "" end
     local words, open = M.words(line)
     if #words == 1 and open and not line:find("%s$") and words[1] ~= definition.name then return "" end
-    local positionals, used, waiting = given(definition, words, #words)
-    local labels, options = parts_of(definition)
+    local positionals, used, waiting = count_arguments(definition, words, #words)
+    local labels, options = usage_parts(definition)
     if waiting then
         return (options[waiting.name] or ""):match("%s([^%]]+)") or waiting.meta or waiting.name:upper()
     end
@@ -309,7 +309,7 @@ function M.ask(line, started)
     if not definition or help_of(line) then return nil end
     local words, _, broken = M.words(line)
     if broken then return nil end
-    local positionals = given(definition, words, #words)
+    local positionals = count_arguments(definition, words, #words)
     local argument = positionals_of(definition)[positionals + 1]
     if not argument or not (argument.required or argument.default ~= nil) then return nil end
     if argument.default ~= nil and not started then return nil end
@@ -342,7 +342,8 @@ end
 --- Returns "many" if the first missing argument of a command line accepts several values, and otherwise nil.
 function M.asks_many(line)
     local definition = command_of(line)
-    local argument = definition and positionals_of(definition)[given(definition, M.words(line), #M.words(line)) + 1]
+    local argument = definition
+        and positionals_of(definition)[count_arguments(definition, M.words(line), #M.words(line)) + 1]
     return argument and argument.many and "many" or nil
 end
 
@@ -361,7 +362,7 @@ local DANGEROUS = {
 
 --- Returns the confirmation prompt for a dangerous command. `danger[1]` describes the command's effect, and the
 --- placeholder WHAT in it is replaced by the command's first argument.
-local function question_of(danger, words)
+local function confirmation_prompt(danger, words)
     local what = "(unspecified)"
     for i = #words, 2, -1 do
         if not words[i]:find("^%-") then what = words[i] end
@@ -386,7 +387,7 @@ function M.confirm(line)
         end
     end
     if not danger or own or (danger[2] and not danger[2](words)) then return nil, line end
-    return question_of(danger, words), line
+    return confirmation_prompt(danger, words), line
 end
 
 --- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
@@ -399,13 +400,13 @@ function M.confirm_words(json_words)
         if words[i] == "--yes" then return nil, tostring(i) end
     end
     if not danger or (danger[2] and not danger[2](words)) then return nil end
-    return question_of(danger, words)
+    return confirmation_prompt(danger, words)
 end
 
 -- ---- Membership changes ----------------------------------------------------------------------
 
 --- Returns true if `word` is among the arguments, which follow the command name in `words`.
-local function has(words, word)
+local function has_argument(words, word)
     for i = 2, #words do
         if words[i] == word then return true end
     end
@@ -417,8 +418,8 @@ end
 --- confirmation, and nil for the usual prompt.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
-    if has(words, "--yes") then return nil end
-    if has(words, "--dry-run") or (name == "drain" and words[2] == "off") then return "none" end
+    if has_argument(words, "--yes") then return nil end
+    if has_argument(words, "--dry-run") or (name == "drain" and words[2] == "off") then return "none" end
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 
@@ -435,7 +436,7 @@ local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] 
 --- Returns the message to print if Ctrl-C interrupts the command in `words`, or nil unless the command changes the
 --- cluster's membership. The outcome of such a change would otherwise be unclear.
 function M.interrupted_words(words)
-    if not CHANGES[words[1] and words[1]:lower()] or has(words, "--dry-run") then return nil end
+    if not CHANGES[words[1] and words[1]:lower()] or has_argument(words, "--dry-run") then return nil end
     return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
         .. "rest; `nodes` shows the members"
 end
@@ -509,7 +510,7 @@ local LIST_MAX = 120
 --- Adds completions for `set output` to those from the node (`answer`), and returns the result. The console handles
 --- that command itself, so the node cannot complete it. `typed` is the line up to the cursor.
 ---@return { from: integer, items: table[], hint: string? }
-local function with_own(answer, typed)
+local function add_console_completions(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
     local items = {}
     if before then
@@ -564,7 +565,7 @@ end
 local function width_of(text) return utf8.len(text) or #text end
 
 --- Returns the longest common prefix of the candidates.
-local function common(items)
+local function common_prefix(items)
     local prefix = items[1].text
     for i = 2, #items do
         local text, n = items[i].text, 0
@@ -577,7 +578,7 @@ end
 
 --- Formats completion candidates for a terminal. Up to 30 candidates that have help texts get one line each. Other
 --- lists are shown in columns.
-local function listing(items, width)
+local function format_candidates(items, width)
     local explained, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do
         explained = explained or items[i].help ~= nil
@@ -614,7 +615,7 @@ end
 ---@param typed string the line up to the cursor
 ---@return string insert, string show
 function M.tab(answer, typed, width)
-    answer = path_completions(typed) or with_own(answer, typed)
+    answer = path_completions(typed) or add_console_completions(answer, typed)
     local items = answer.items or {}
     if #items == 0 then return "", answer.hint or "" end
     local have = typed:sub(answer.from + 1)
@@ -622,9 +623,9 @@ function M.tab(answer, typed, width)
         local item = items[1]
         return item.text:sub(#have + 1) .. (item.open and "" or " "), ""
     end
-    local prefix = common(items)
+    local prefix = common_prefix(items)
     if #prefix > #have and prefix:sub(1, #have) == have then return prefix:sub(#have + 1), "" end
-    return "", listing(items, tonumber(width))
+    return "", format_candidates(items, tonumber(width))
 end
 
 --- Summarizes how a new policy would have decided recent requests, from the response of `policy rehearse`.

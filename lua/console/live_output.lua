@@ -10,7 +10,7 @@ local state = {}
 function M.reset() state = {} end
 
 --- Returns a table from label to seat for a response of `seats --full`.
-local function find_seats(value)
+local function seats_by_label(value)
     local seats = {}
     for _, row in ipairs(value.rows) do
         for _, seat in ipairs(row.seats) do seats[seat.seat] = seat end
@@ -42,7 +42,7 @@ local function redraw(context, changed)
 end
 
 --- Applies a message of seat changes to the displayed map and its status line. Returns the set of changed seats.
-local function apply(value)
+local function apply_changes(value)
     local changed, words = {}, {}
     for _, change in ipairs(value.changes) do
         local seat = change.seat and state.seats[change.seat]
@@ -143,12 +143,12 @@ function M.frame(render, kind, text, value, columns, context)
     if kind == "live" then
         if context.format == "csv" then return render.render(text, value, columns, context) .. "\n" end
         if context.piped or not value.rows then return render.render(text, value, columns, context) .. "\n" end
-        state.map, state.seats = value, find_seats(value)
+        state.map, state.seats = value, seats_by_label(value)
         state.note = "watching; press Ctrl-C to stop"
         return redraw(context)
     end
     if context.format == "csv" then return csv_changes(render, value) end
-    if state.map and state.map.event == value.event then return redraw(context, apply(value)) end
+    if state.map and state.map.event == value.event then return redraw(context, apply_changes(value)) end
     return change_line(context, value)
 end
 

@@ -94,7 +94,7 @@ local function row_lines(lines, list, widths, wrapped)
 end
 
 --- Returns the columns that have a value in at least one row.
-local function filled(context, rows, columns)
+local function nonempty_columns(context, rows, columns)
     local out = {}
     for _, name in ipairs(columns) do
         for _, row in ipairs(rows) do
@@ -109,7 +109,7 @@ end
 
 --- Formats rows as an aligned table that fits the terminal, or as one block per row if that is impossible.
 local function grid(context, rows, columns)
-    columns = filled(context, rows, columns)
+    columns = nonempty_columns(context, rows, columns)
     local widths, cells, lines = {}, {}, {}
     for j, name in ipairs(columns) do widths[j] = width_of(name) end
     for i, row in ipairs(rows) do
@@ -153,7 +153,7 @@ local function with_areas(rows, columns)
 end
 
 --- Returns a suggestion for the next command after a response, or nil.
-local function next_of(value)
+local function suggest_next_command(value)
     local first = type(value.seats) == "table" and value.seats[1]
     if value.order and value.dry_run then return nil end
     if value.order and value.status == "held" then
@@ -174,14 +174,14 @@ end
 local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" }
 
 -- Returns whether the value is a list of objects other than seats. Such a list is shown as a separate table.
-local function is_table(value)
+local function is_object_list(value)
     local first = type(value) == "table" and not answer_rows.has_holes(value) and value[1]
     return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
 end
 
 --- Returns whether to show the fields `paid` and `balance`. They are hidden for an order whose status and price already
 --- imply them, such as an unpaid hold or a fully paid booking.
-local function has_payment_news(order)
+local function shows_payment_fields(order)
     if not (order.order and order.status and order.balance) then return true end
     if order.status == "held" then return order.paid ~= 0 end
     return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
@@ -191,7 +191,7 @@ end
 --- removed if the user requested specific columns (`wanted`).
 local function without_plain_payments(rows, columns, wanted)
     for _, row in ipairs(rows) do
-        if has_payment_news(row) or #(wanted or {}) > 0 then return columns end
+        if shows_payment_fields(row) or #(wanted or {}) > 0 then return columns end
     end
     local names = {}
     for _, name in ipairs(columns) do
@@ -201,7 +201,7 @@ local function without_plain_payments(rows, columns, wanted)
 end
 
 --- Formats one object with a line per field, starting with the fields in `wanted`. Lists of objects follow as tables.
-local function pairs_table(context, value, wanted)
+local function format_object(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
     for _, list in ipairs { wanted, without_plain_payments({ value },
@@ -212,14 +212,14 @@ local function pairs_table(context, value, wanted)
         end
     end
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
-    local follow = not context.piped and next_of(value)
+    local follow = not context.piped and suggest_next_command(value)
     if follow then widest = math.max(widest, 4) end
     local free = value.order and value.price == 0 -- The price is hidden for an order that costs nothing.
     local below = {}
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
         local hidden = text == "" or (free and (name == "price" or name == "lines"))
-        if is_table(value[name]) and not hidden then
+        if is_object_list(value[name]) and not hidden then
             below[#below + 1] = name
         elseif name == "notes" and type(value.notes) == "table" and is_list(value.notes) then -- one note per line
             for i, note in ipairs(value.notes) do
@@ -260,7 +260,7 @@ end
 
 --- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
 --- continue with a small indent.
-local function prose(context, text)
+local function wrap_text(context, text)
     text = text:gsub("[^%C\n\t]", "?")
     if context.piped or width_of(text) <= context.width then return text end
     local lines = {}
@@ -318,12 +318,12 @@ end
 ---@return string text
 ---@return string? note
 local function as_table(context, value, columns)
-    if type(value) == "string" then return prose(context, value) end
+    if type(value) == "string" then return wrap_text(context, value) end
     if value == nil then return "nil" end
     if type(value) ~= "table" then return cell(context, "", value) end
     if value.event and value.counts and (value.taken or value.rows) then return seats(context, value) end
     if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
-        return prose(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")
+        return wrap_text(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")
     end
     if is_list(value) then
         if #value == 0 then return "(none)" end
@@ -337,9 +337,9 @@ local function as_table(context, value, columns)
     local inner = value.orders
     if type(inner) == "table" and is_list(inner) then
         local text, rest = as_table(context, inner, columns), beside_orders(value)
-        return next(rest) and text .. "\n" .. pairs_table(context, rest, {}) or text
+        return next(rest) and text .. "\n" .. format_object(context, rest, {}) or text
     end
-    return pairs_table(context, value, columns)
+    return format_object(context, value, columns)
 end
 
 local RESERVED = {}

@@ -40,7 +40,7 @@ local function set_of(list)
 end
 
 --- Returns the character and the ANSI colour code with which a seat is drawn on the seat map.
-local function look(map, seat)
+local function seat_appearance(map, seat)
     if map.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
     if seat.accessible then return "w", COLOURS.free end
@@ -51,7 +51,7 @@ end
 
 --- Returns the character for a seat, highlighted if the seat has just changed, and records it for the legend.
 local function draw_seat(context, map, seat)
-    local text, colour = look(map, seat)
+    local text, colour = seat_appearance(map, seat)
     map.seen[text] = true
     if map.changed[seat.seat] then
         return context.colour and paint(context, text, "7;" .. colour) or text
@@ -69,7 +69,7 @@ local function row_width(row, step)
 end
 
 --- Returns how many terminal columns to use per seat: 2 if every row then fits in `available` columns, and otherwise 1.
-local function step_of(rows, available)
+local function columns_per_seat(rows, available)
     for _, row in ipairs(rows) do
         if row_width(row, 2) > available then return 1 end
     end
@@ -211,7 +211,7 @@ function M.draw(context, value, changed)
     end
     map.gap = 1
     map.available = math.max(2, context.width - map.name_width - map.gap)
-    map.step = step_of(value.rows, map.available)
+    map.step = columns_per_seat(value.rows, map.available)
     local lines = M.counts(context, value)
     for _, section in ipairs(sections_of(value.rows)) do
         if section.name then

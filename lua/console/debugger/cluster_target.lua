@@ -33,7 +33,7 @@ local function with_policy(target)
 end
 
 --- Returns the reasons why a replay might differ from a recorded request, the most specific first.
-local function doubts_about(request, is_known_user, node_version)
+local function mismatch_reasons(request, is_known_user, node_version)
     local doubts = {}
     if not is_known_user then doubts[1] = "The user no longer exists, and is replayed with `client` access." end
     if request.user == "guest" then doubts[#doubts + 1] = "The customer ID of a guest is not recorded." end
@@ -57,7 +57,7 @@ local function recorded_target(downloaded, wanted)
             :format(wanted.id), "the leader changed at that moment")
     end
     local user, is_known_user = window.users(replay)(wanted.user)
-    local target = { owner = replay, doubts = doubts_about(wanted, is_known_user, downloaded.version) }
+    local target = { owner = replay, doubts = mismatch_reasons(wanted, is_known_user, downloaded.version) }
     target.description = {
         ("Request %s: %s"):format(wanted.id, text.command(wanted.words)),
         ("Recorded: %s at %s%s"):format(wanted.code and "rejected with " .. wanted.code or "accepted",

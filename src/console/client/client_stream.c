@@ -310,7 +310,7 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
  * unreachable. A stopping node and the `kill` command cancel a statement with the same error code.
  * To tell them apart, this function sends a PING, which fails if the node has closed the
  * connection. */
-static bool live_node_lost(struct client *c, const struct client_hooks *hooks, int code)
+static bool stream_lost_its_node(struct client *c, const struct client_hooks *hooks, int code)
 {
     if (c->resume.len == 0 || user_interrupted(hooks)) {
         return false;
@@ -347,7 +347,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             int status = send_args(c, sent ? 4 : 3, argv, lens, e) == 0
                              ? read_stream(c, hooks, e, traceback)
                              : -1;
-            if (status != 0 && live_node_lost(c, hooks, e->code)) {
+            if (status != 0 && stream_lost_its_node(c, hooks, e->code)) {
                 return resume_console_line(c, hooks, e);
             }
             if (status != -1) {
@@ -579,7 +579,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
             }
             sent = sent || code == ERR_IO;
         }
-        if (live_node_lost(c, hooks, code)) {
+        if (stream_lost_its_node(c, hooks, code)) {
             code = resume_live_command(c, hooks, json, e);
             break;
         }

@@ -155,7 +155,8 @@ static int call_helper(lua_State *L)
 
 /* Calls `function` of lua/console/offline_help.lua in a new Lua state, and prints its output. The
  * function receives `text`, which may be NULL, and the JSON in `answer`, which may be empty. */
-static int print_from(const char *function, const char *text, struct span answer, struct error *e)
+static int print_lua_result(const char *function, const char *text, struct span answer,
+                            struct error *e)
 {
     struct buf commands = BUF_INIT;
     error_clear(e);
@@ -183,13 +184,16 @@ static int print_from(const char *function, const char *text, struct span answer
 
 int offline_help(const char *topic, struct error *e)
 {
-    return print_from("help", topic, SPAN_EMPTY, e);
+    return print_lua_result("help", topic, SPAN_EMPTY, e);
 }
 
-int offline_manual(struct error *e) { return print_from("manual", USHER_VERSION, SPAN_EMPTY, e); }
+int offline_manual(struct error *e)
+{
+    return print_lua_result("manual", USHER_VERSION, SPAN_EMPTY, e);
+}
 
 /* Prints the shell completions for `line`. `answer` has a node's completions, or is empty. */
 int offline_complete(const char *line, struct span answer, struct error *e)
 {
-    return print_from("complete", line, answer, e);
+    return print_lua_result("complete", line, answer, e);
 }

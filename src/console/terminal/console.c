@@ -241,7 +241,7 @@ static bool load_commands(struct console *c, struct error *e)
 /* If a line failed and starts with a subcommand of `usher`, adds a hint that the subcommand must be
  * run from the shell. A cluster command may have the same name, so the line is checked again after
  * the command definitions are loaded. */
-static void hint_at_shell(struct console *c, struct error *e)
+static void hint_to_use_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
     struct error ignored;
@@ -271,7 +271,7 @@ static void run_statement(struct console *c)
     if (!policy_line(c->o, c->running, &status) && !run_backup(c, &status, &e)) {
         status = client_line(c->client, c->running, &c->hooks, &e, &traceback);
         incomplete = status == STATUS_INCOMPLETE && e.code == 0;
-        hint_at_shell(c, &e);
+        hint_to_use_shell(c, &e);
         if (e.code == ERR_NOTFOUND && (show_program_help(c) || show_lua_help(c))) {
             status = 0;
             error_clear(&e);
@@ -330,7 +330,8 @@ static int put_file(struct span line, struct buf *word, struct buf *place, size_
 }
 
 /* Appends the line to `out`, replacing each `@FILE` argument with the file's text. */
-static int put_line(struct console *c, struct span line, struct buf *out, struct error *e)
+static int put_line_with_files(struct console *c, struct span line, struct buf *out,
+                               struct error *e)
 {
     struct buf word = BUF_INIT, place = BUF_INIT;
     size_t at = 0;
@@ -428,7 +429,7 @@ static void run_line(struct console *c, struct span line)
         buf_free(&argument);
         return;
     } else if ((code = replace_values(c, &line, &replaced, &e)) == 0) {
-        code = put_line(c, line, &c->statement, &e);
+        code = put_line_with_files(c, line, &c->statement, &e);
     }
     buf_free(&replaced);
     buf_free(&argument);

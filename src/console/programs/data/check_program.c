@@ -117,7 +117,7 @@ static void put_state(struct buf *b, const struct cluster_inspection *state)
 
 /* Appends the number of unfinished files and the names of files that Usher did not create. Neither
  * counts as damage. */
-static void put_others(struct buf *b, const struct journal_inspection *in)
+static void put_other_files(struct buf *b, const struct journal_inspection *in)
 {
     json_field_int(b, "unfinished", (int64_t)in->unfinished);
     if (in->others.len == 0) {
@@ -172,7 +172,7 @@ static int print_report(const char *dir, const char *format, const struct journa
     put_log(&json, in);
     put_snapshots(&json, in);
     put_state(&json, state);
-    put_others(&json, in);
+    put_other_files(&json, in);
     put_damage(&json, in);
     buf_put(&json, "}", 1);
     if (json.failed || render_new(format, stdout, &render, &e) != 0) {

@@ -137,7 +137,7 @@ static void on_hangup(uv_signal_t *handle, int number)
 }
 
 /* Tells the service manager that the node is stopping, after a termination signal. */
-static void on_end(uv_signal_t *handle, int number)
+static void on_terminate(uv_signal_t *handle, int number)
 {
     (void)handle, (void)number;
     post(NOTICE_STOPPING, "STOPPING=1\nSTATUS=transferring leadership and finishing open requests");
@@ -162,8 +162,8 @@ void notify_serve(struct node *node, const char *address)
     (void)uv_timer_init(node_loop(node), &notify.retry);
     uv_unref((uv_handle_t *)&notify.retry);
     listen_for(&notify.hangup, on_hangup, SIGHUP);
-    listen_for(&notify.terminate, on_end, SIGTERM);
-    listen_for(&notify.interrupt, on_end, SIGINT);
+    listen_for(&notify.terminate, on_terminate, SIGTERM);
+    listen_for(&notify.interrupt, on_terminate, SIGINT);
     service_listen(node_service(node), &events, NULL);
     post(NOTICE_STARTED, "READY=1\nSTATUS=waiting for the other nodes");
 }

@@ -358,7 +358,7 @@ static int install_program(struct client *c, const char *format, int argc, char 
 
 /* Returns whether the cluster has a user-defined command named `wanted`. A definition without the
  * member `since` is user-defined, because only built-in commands have that member. */
-static bool has_own_command(struct client *c, const char *wanted)
+static bool has_user_command(struct client *c, const char *wanted)
 {
     struct buf json = BUF_INIT;
     struct span command, since;
@@ -389,7 +389,7 @@ bool cluster_defines(const struct console_options *o, const char *name)
     if (client_open(&co, &c, &ignored) != 0) {
         return false;
     }
-    bool own = has_own_command(c, name);
+    bool own = has_user_command(c, name);
     client_close(c);
     return own;
 }
@@ -422,7 +422,7 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
         if (client_open(&co, &c, &e) != 0) {
             return report_error(&e);
         }
-        bool builtin = !has_own_command(c, "plugin");
+        bool builtin = !has_user_command(c, "plugin");
         int status = builtin ? install_program(c, o->format, argc - 1, argv + 1) : EXIT_DONE;
         client_close(c);
         if (builtin) {
