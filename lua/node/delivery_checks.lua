@@ -7,7 +7,7 @@ local NEARLY_FULL = 0.8
 
 --- Builds a warning for the `doctor` command about a stuck webhook or job queue. `waiting` is the number of undelivered
 --- messages or jobs.
-local function stuck(check, queue, problem, waiting, last_error, advice)
+local function stuck_warning(check, queue, problem, waiting, last_error, advice)
     local text = ("%s %s, %d waiting%s"):format(queue, problem, waiting, last_error and ": " .. last_error or "")
     return { check = check, status = "warn", text = text, advice = advice }
 end
@@ -16,10 +16,10 @@ end
 local function webhook_problem(webhook)
     local name, known = webhook.webhook, webhook.here or webhook.noted or {}
     if known.state == "failing" then
-        return stuck("webhooks", name, "is not accepting messages", known.waiting, known.last,
+        return stuck_warning("webhooks", name, "is not accepting messages", known.waiting, known.last,
             ("`webhooks --test %s` shows its response"):format(name))
     elseif known.state == "ended" then
-        return stuck("webhooks", name, "was stopped by its receiver (410)", known.waiting or 0, nil,
+        return stuck_warning("webhooks", name, "was stopped by its receiver (410)", known.waiting or 0, nil,
             ("`webhooks --retry %s`, or remove it from the profile"):format(name))
     end
 end
@@ -27,7 +27,7 @@ end
 --- Returns the `doctor` warning for a job queue that needs attention, or nil.
 local function queue_problem(queue)
     local name, owner, waiting = queue.queue, queue.queue:match "^[^/]*", queue.waiting + queue.failing
-    local function row(problem, advice) return stuck("jobs", name, problem, waiting, queue.error, advice) end
+    local function row(problem, advice) return stuck_warning("jobs", name, problem, waiting, queue.error, advice) end
     if waiting > 0 and queue.state == "paused" then
         return row("is paused", "`jobs resume` continues all queues")
     elseif waiting > 0 and not queue.handled then

@@ -93,7 +93,7 @@ end
 
 --- Returns the plugin's `http` or `mail` function, as `name` selects. That function raises an error unless the plugin
 --- declares `name` in its `needs`.
-local function if_declared(state, services, name)
+local function guarded_service(state, services, name)
     return function(request)
         if not state.needs[name] then
             error(("the plugin %s may not use %s; add %s = true to needs"):format(state.name, name, name), 2)
@@ -164,8 +164,8 @@ function M.load(installed, services)
     local definition = plugin_loader.load {
         name = installed.name, files = installed.files, chunks = services.chunks, builtin = services.require,
         globals = {
-            usher = commands_of_plugin, http = if_declared(state, services, "http"),
-            mail = if_declared(state, services, "mail"), log = log, print = log.info,
+            usher = commands_of_plugin, http = guarded_service(state, services, "http"),
+            mail = guarded_service(state, services, "mail"), log = log, print = log.info,
             now = services.now, sleep = services.sleep, time = services.time, date = services.date,
         },
     }

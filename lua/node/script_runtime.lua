@@ -39,7 +39,7 @@ local function is_list(value) return type(value) == "table" and json.is_list(val
 
 --- If `value` is a list and the argument's usage has the form "NAME[,NAME...]", returns the items joined with commas.
 --- Otherwise returns `value` unchanged.
-local function joined(argument, value)
+local function join_if_list(argument, value)
     local commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true)
     if not (commas and is_list(value)) then return value end
     local items = {}
@@ -81,7 +81,7 @@ local function table_arguments(name, arguments)
     local at = 1
     for _, argument in ipairs(definition.args) do
         local key = argument.name:gsub("-", "_")
-        local value = joined(argument, given[key])
+        local value = join_if_list(argument, given[key])
         given[key] = nil
         if argument.option then
             if value ~= nil and value ~= false then
@@ -95,7 +95,7 @@ local function table_arguments(name, arguments)
             add(words, value)
         else
             while given[at] ~= nil do
-                local one = joined(argument, given[at])
+                local one = join_if_list(argument, given[at])
                 if argument.many and argument.type ~= "json" then
                     add(words, one)
                 else
@@ -409,7 +409,7 @@ end
 --- Displays the results of a Lua chunk and returns the first one. If the results are `nil, message, code`, it raises
 --- them as an error instead. Nil results are displayed only if `whole` is true, which is the case for a console
 --- statement but not for a script.
-local function echo(results, whole)
+local function show_results(results, whole)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
         raise_rejection(results[2], results[3], results[4])
     end
@@ -425,12 +425,12 @@ end
 --- Runs a compiled console statement, and displays its results. `remember` stores the first result in the console
 --- variable `_`.
 function M.statement(chunk, remember)
-    local value = echo(table.pack(chunk()), true)
+    local value = show_results(table.pack(chunk()), true)
     if value ~= nil then remember(value) end
 end
 
 --- Runs a script and displays the values that it returns.
-function M.script(chunk) echo(table.pack(chunk())) end
+function M.script(chunk) show_results(table.pack(chunk())) end
 
 --- Runs a command that was typed in the console, and displays the response. `remember` stores the response in the
 --- console variable `_`.
