@@ -44,7 +44,7 @@ end
 --- Returns when the customer began an unbroken series of holds on a seat, or nil if their last hold ended at least
 --- `cooldown` before `now`. `list` has the customer's ended holds of that seat, most recent first. A gap of at least
 --- `cooldown` breaks a series.
-local function since(list, now, cooldown)
+local function series_start(list, now, cooldown)
     local first
     for _, hold in ipairs(list) do
         if (first or now) - hold.to >= cooldown then return first end
@@ -74,7 +74,7 @@ function M.rehold(spec)
             local held_since = ask.order and ask.order.first_held_at or tx.now
             local ended = ended_holds(tx, ask, math.max(held_since - cooldown - (lifetime or 0), 0))
             for _, place in ipairs(requested_places(ask)) do
-                local first = place.seat and since(ended[place.label], held_since, cooldown)
+                local first = place.seat and series_start(ended[place.label], held_since, cooldown)
                 if first and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",
                         hint = "book it now, choose another seat, or try again later" }

@@ -1,6 +1,6 @@
 --- Returns the loader of the test helpers' C module "usher.house" (src/policy/trial/house.h) from usher_house.so, which
 --- is built next to the binary. Only plain busted needs this, because the usher binary has the module built in.
-local function loadable()
+local function find_loader()
     local candidates = {}
     local function add(path) candidates[#candidates + 1] = path end
     local program = os.getenv("USHER")
@@ -20,4 +20,4 @@ local function loadable()
 end
 
 local preloaded = package.preload["usher.house"]
-return preloaded and require "usher.house" or loadable()()
+return preloaded and require "usher.house" or find_loader()()

@@ -271,7 +271,7 @@ end
 
 --- Replaces the argument `$name` with the ID of the order that has this name in a House:play script, or else with the
 --- ID of the customer `name`'s last order. Other arguments are returned unchanged.
-local function expand(self, word)
+local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
     return self.named[name] or self.newest[name] or word
@@ -281,7 +281,7 @@ end
 --- IDs. On failure, they are false, the error code, the message, the hint and the error's extra JSON members.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
-    for i, word in ipairs(list) do list[i] = expand(self, word) end
+    for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
     local ok, a, b, c, d, unknown = self.store:run(vm or self.vm, list, self.now, user or self.user)
     if ok and b ~= "" then
         self.last = b
@@ -453,7 +453,7 @@ local function first_mismatch(want, got)
 end
 
 --- Converts the `want` argument of House:grants or House:refuses to a table. A string is short for { rule = NAME }.
-local function options_of(want)
+local function expectation_of(want)
     if type(want) == "string" then return { rule = want } end
     return want or {}
 end
@@ -464,7 +464,7 @@ end
 --- `user` selects the user who sends the command.
 ---@return table response The decoded response.
 function House:grants(line, want)
-    want = options_of(want)
+    want = expectation_of(want)
     local response, rejection = self:run(line, want)
     if not response then
         words.fail(failure_report(self, line, "was rejected: " .. rejection_text(rejection), self:says(line, want)))
@@ -481,7 +481,7 @@ end
 --- `alternative`, and substrings of `message` and `hint`. The field `user` selects the user who sends the command.
 ---@return table rejection The rejection.
 function House:refuses(line, want)
-    want = options_of(want)
+    want = expectation_of(want)
     local response, rejection = run_dry(self, line, want)
     if response then
         local seats = type(response) == "table" and response.seats and

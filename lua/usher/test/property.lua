@@ -19,14 +19,14 @@ local KEYS = { holds = true, steps = true, customers = true, length = true, part
 
 -- Calls the test's property function `holds`. Returns the reason if the property is violated, and nil otherwise.
 local function check_property(holds, house, step)
-    local function judge(ok, ...)
+    local function violation_of(ok, ...)
         if not ok then return tostring((...)) end
         if select("#", ...) == 0 then return nil end
         local fine, why = ...
         if fine then return nil end
         return why and tostring(why) or "holds() returned false"
     end
-    return judge(pcall(holds, house, step))
+    return violation_of(pcall(holds, house, step))
 end
 
 -- The commands that change an order without the rules checking all of its remaining seats.
