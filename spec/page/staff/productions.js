@@ -160,6 +160,7 @@ exports.single = async (tools) => {
     await page.getByLabel("Or type it here").fill("A 1-8");
     await inspect(page, "new-event");
     await page.getByRole("button", { name: "Create event" }).click();
+    await page.getByRole("button", { name: "Publish" }).waitFor();
     await page.getByRole("gridcell").first().waitFor();
     assert.equal((await page.request.get("/shop/events/open-day")).status(), 404);
     await inspect(page, "draft-event");

@@ -8,6 +8,8 @@ const LOOKS = { light: { width: 1280, height: 800 }, dark: { width: 390, height:
 /** Fails if axe-core finds a violation or the page scrolls sideways. It saves pictures in $USHER_SCREENSHOTS, if set.
  * @param {import("playwright-core").Page} page @param {string} view The view's name. */
 exports.inspect = async (page, view) => {
+    // While the next view loads, the page still shows the previous one, dimmed.
+    await page.locator("main[aria-busy=true]").waitFor({ state: "detached" });
     await page.evaluate(source);
     for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
         await page.emulateMedia({ colorScheme });
