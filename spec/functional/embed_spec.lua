@@ -168,8 +168,11 @@ describe("a node inside another program", function()
         program.wait('\nrestore (%b{})', 30)
         local restored = payloads(program.process:output(), "restore")[1]
         assert.is_true(restored.index >= 400)
-        program.line("seats 1")
-        program.wait('"booked":400')
+        -- The node rejects reads until it has also applied the entries after the snapshot.
+        process.wait_for("the node serves the restored state", 20, function()
+            program.line("seats 1")
+            return program.process:output():find '"booked":400', program.process:output():sub(-1500)
+        end)
         for _, commit in ipairs(payloads(program.process:output(), "commit")) do
             assert.is_true(commit.index > restored.index, "a commit that the snapshot holds was told after it")
         end
