@@ -61,6 +61,7 @@ describe("a plugin", function()
             profile = ([[outgoing = { %q, %q },
                 webhooks = { shop = { url = %q, secret = "whsec_%s", events = { "served" } } },
                 plugins = { crm = { secrets = { token = env "CRM_TOKEN" } },
+                    joins = { secrets = { token = env "CRM_TOKEN" } },
                     leaky = { secrets = { token = env "CRM_TOKEN" } }, narrow = { outgoing = { %q } } }]])
                 :format(crm.url, other.url, hook.url, ("A"):rep(32), other.url) }
         web = c.web
@@ -214,6 +215,20 @@ describe("a plugin", function()
         assert.equal("error", plugin_cluster.doctor_row(c, 1, "picky: it failed to load: .*too early").status)
         assert.equal(503, (web:get(1, "/x/picky/version")))
         c:must(1, "change-plugin", "picky", "remove")
+    end)
+
+    it("joins text and its secret correctly at any usual depth of calls", function()
+        plugin_cluster.install(c, "joins", trying("joins", [[secrets = { "token" }]], [[
+            join = function(ctx, req)
+                local function nest(depth, name)
+                    return depth == 0 and name .. ": " .. ctx.secrets.token or (nest(depth - 1, name))
+                end
+                return tostring(nest(tonumber(req.query.depth), "Authorization"))
+            end]]))
+        for depth = 0, 60 do
+            local _, body = web:get(1, "/x/joins/try/join?depth=" .. depth)
+            assert.equal("[secret token]", body.value, "at depth " .. depth)
+        end
     end)
 
     it("cannot put its secret into a file, a backup, a log or a response", function()

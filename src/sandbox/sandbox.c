@@ -31,6 +31,25 @@ struct sandbox *sandbox_of(lua_State *L)
     return sb;
 }
 
+/* This is enough for about 50 nested calls of ordinary functions, and takes 8 KiB. */
+#define RESERVED_STACK_SLOTS 512
+
+/* The garbage collector never shrinks a stack below the space that its lowest frame has requested.
+ */
+bool sandbox_reserve_stack(lua_State *thread)
+{
+    return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
+}
+
+lua_State *sandbox_new_thread(lua_State *L)
+{
+    lua_State *co = lua_newthread(L);
+    if (!sandbox_reserve_stack(co)) {
+        luaL_error(L, "not enough memory");
+    }
+    return co;
+}
+
 /* ---- Budget ---------------------------------------------------------------- */
 
 static uint64_t cpu_ns(void)

@@ -91,6 +91,15 @@ void sandbox_close(struct sandbox *sb);
 struct sandbox *sandbox_of(lua_State *L);
 bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
+/* Makes the thread's stack large enough that Lua does not move it in ordinary use. Debian 12's Lua
+ * computes a wrong result for `..` if the stack moves during a `__concat` metamethod
+ * (docs/internals/sandbox.md). Call this while no function runs in the thread. Returns false if
+ * memory ran out. */
+bool sandbox_reserve_stack(lua_State *thread);
+/* Pushes and returns a new coroutine with a reserved stack. Use it instead of lua_newthread().
+ * [-0, +1] MAY_RAISE */
+lua_State *sandbox_new_thread(lua_State *L);
+
 /* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is not 0, the
  * coroutine yields as soon as possible after that many instructions, and sb->sliced is set. The
  * caller can resume it after calling sandbox_arm() again, which is how node scripts run. */

@@ -23,6 +23,7 @@
 #include "base/text_decode.h"
 #include "base/time_zone.h"
 #include "sandbox/lua_codecs.h"
+#include "sandbox/sandbox.h"
 #include "script/config_fields.h"
 
 #define CONFIG_INSTRUCTIONS_MAX 50000000
@@ -339,6 +340,7 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
                                     .text = buf_span(&text),
                                     .quoted = BUF_INIT,
                                     .out = out };
+    (void)sandbox_reserve_stack(L); /* If memory is short, the call below reports it. */
     lua_pushcfunction(L, load_protected);
     lua_pushlightuserdata(L, &source);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {

@@ -20,7 +20,7 @@
 static int make_coroutine(lua_State *L)
 {
     struct policy_engine *engine = engine_of(vm_of(L));
-    lua_State *co = lua_newthread(L);
+    lua_State *co = sandbox_new_thread(L);
     luaL_unref(L, LUA_REGISTRYINDEX, engine->co_ref);
     engine->co_ref = LUA_NOREF;
     engine->co_ref = luaL_ref(L, LUA_REGISTRYINDEX);

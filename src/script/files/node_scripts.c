@@ -78,7 +78,7 @@ static int begin_protected(lua_State *L)
     }
     push_script_globals(L);
     lua_setupvalue(L, -2, 1);
-    l->co = lua_newthread(L);
+    l->co = sandbox_new_thread(L);
     lua_setfield(L, LUA_REGISTRYINDEX, "loading");
     lua_xmove(L, l->co, 1);
     return 0;

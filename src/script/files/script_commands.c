@@ -151,7 +151,7 @@ static void push_request(lua_State *L, const struct call *call)
 static int build_command(lua_State *L)
 {
     struct task *t = lua_touserdata(L, 1);
-    t->co = lua_newthread(L);
+    t->co = sandbox_new_thread(L);
     t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     push_runtime(L, "node_command");
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->vm->commands);

@@ -166,7 +166,7 @@ static void push_native(lua_State *L, const struct vm *vm)
 static int begin_load(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
-    l->co = lua_newthread(L);
+    l->co = sandbox_new_thread(L);
     lua_setfield(L, LUA_REGISTRYINDEX, "loading");
     push_runtime(L, "plugin_loader");
     lua_json_decode(L, l->text);

@@ -302,7 +302,7 @@ static int build_route_task(lua_State *L)
 {
     const struct route_start *start = lua_touserdata(L, 1);
     const struct route_call *c = start->call;
-    c->task->co = lua_newthread(L);
+    c->task->co = sandbox_new_thread(L);
     c->task->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->plugin->serve);
     lua_pushinteger(L, c->route - c->plugin->routes + 1);

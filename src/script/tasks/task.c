@@ -614,7 +614,7 @@ struct call_build {
 static int build_call(lua_State *L)
 {
     const struct call_build *b = lua_touserdata(L, 1);
-    b->t->co = lua_newthread(L);
+    b->t->co = sandbox_new_thread(L);
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     push_runtime(L, b->name);
     lua_rawgeti(L, LUA_REGISTRYINDEX, b->fn);
