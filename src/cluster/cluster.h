@@ -48,9 +48,10 @@ struct cluster_member_change {
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
-#define POLICY_KNOWN        1u /* The node reports its policy status. */
+#define POLICY_KNOWN        1u /* The node reports these flags. */
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
-/* The node has no earlier policy to fall back on, so it cannot sell tickets. */
+/* The active policy fails to load and the node has no earlier one to fall back on, so it cannot
+ * sell tickets. */
 #define POLICY_UNRULED      4u
 #define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
 #define PLUGIN_REFUSED      16u /* A plugin fails to load. policy_place holds its name. */
@@ -63,7 +64,8 @@ struct cluster_member_change {
 
 /* The status report that each node sends to all other nodes once a second (see health/vitals.c). */
 struct cluster_vitals {
-    uint64_t role, term, commit, applied, last; /* `role` is an enum cluster_role. */
+    /* `role` is an enum cluster_role. The last three are log indexes. */
+    uint64_t role, term, commit, applied, last;
     /* The hash of the node's state before entry digest_index was applied. */
     uint64_t digest_index, digest;
     uint64_t snapshot_index, log_bytes;
@@ -71,20 +73,25 @@ struct cluster_vitals {
      * that is longer. free_bytes is the free disk space. */
     uint64_t write_us, free_bytes;
     uint64_t uptime_ms, version, policy_version, policy_hash;
-    uint64_t profile_hash, build_hash, files, files_max; /* Each is 0 if unknown. */
+    /* Hashes of the profile and the executable, the number of open file descriptors, and its limit.
+     * Each is 0 if unknown. */
+    uint64_t profile_hash, build_hash, files, files_max;
     uint64_t draining;     /* Nonzero if the node avoids becoming the leader. */
     uint64_t disk;         /* DISK_* flags, or 0 if the disk is healthy. */
     uint64_t policy_state; /* POLICY_* flags. */
     /* Location of the policy error as the text FILE:LINE, padded with zeros. Each word holds 8
      * bytes, with the first in its lowest bits. */
     uint64_t policy_place[POLICY_PLACE_WORDS];
-    uint64_t tzdata; /* The tzdata version as text, packed like policy_place, or 0 if unknown. */
+    /* The version of the time zone database as up to 8 characters, with the first in the lowest
+     * bits, or 0 if unknown. */
+    uint64_t tzdata;
     uint64_t scripts_hash; /* A hash of the running node scripts, or 0 if unknown. */
 };
 
 struct cluster_options {
     const char *dir; /* This node's data directory. */
-    /* This node's advertised address. It is in `nodes` unless the node joins later. */
+    /* This node's advertised address. It is listed in `nodes`, unless the node is added to an
+     * existing cluster. */
     const char *address;
     const char *const *nodes; /* The profile's node addresses, terminated by NULL. */
     struct span secret;
@@ -101,11 +108,12 @@ struct cluster_options {
     /* Size limit of the log that is kept for replays. 0 selects the default (see
      * cluster_replay_bytes()). */
     uint64_t replay_bytes;
-    /* Passed to struct journal_options. 0 selects the default. */
+    /* The size of a log segment and the disk space to keep free (see struct journal_options). 0
+     * selects the default. */
     uint64_t segment_bytes, reserve_bytes;
-    /* A callback that the cluster calls once a second to complete its status report. The callback
-     * fills in profile_hash, build_hash, files, files_max, policy_state and policy_place. May be
-     * NULL. */
+    /* Called once a second, or NULL. It adds to this node's status report the fields that the
+     * cluster module does not know: the hashes of the profile, executable and scripts, the file
+     * descriptor usage, the policy's status and the time zone version. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
     /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
@@ -117,12 +125,13 @@ struct cluster_options {
         /* Called when a batch can be opened, because this node is a ready leader and has a free
          * slot for another uncommitted entry. */
         void (*ready)(void *arg);
-        /* An entry has committed and its changes are in the store. If `mine` is true, this node
-         * proposed it and may now send its responses. The undo records still exist during the call,
-         * so store_changes() works. entry.data is NULL for a barrier. */
+        /* Called when an entry has committed and its changes are in the store. If `mine` is true,
+         * this node proposed the entry and may now respond to its requests. During the call,
+         * store_changes() lists what the entry changed. entry.data is NULL for an empty (barrier)
+         * entry. */
         void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
-        /* The speculative batches from index `first` onward were undone. Their outcome is unknown,
-         * because another leader may still commit them. */
+        /* Called when this node has undone its uncommitted batches from log index `first` onward.
+         * Their outcome is unknown, because another leader may still commit them. */
         void (*undone)(void *arg, uint64_t first);
         /* A received snapshot has replaced the store, so anything read from the old store is
          * invalid. */
@@ -155,18 +164,20 @@ struct store *cluster_store(struct cluster *c);
 
 /* ---- Proposing (leader) ------------------------------------------------- */
 
-/* Returns whether this node is a ready leader whose clock agrees with the majority's. */
+/* Returns whether this node is the leader, has applied its whole log, and has a clock that agrees
+ * with the majority's. */
 bool cluster_is_ready_leader(struct cluster *c);
-/* Opens the next batch as a group in the store, and returns 0 with its log index and timestamp. The
- * caller then evaluates transactions, and must call either cluster_batch_propose() or
- * cluster_batch_abandon() before it returns to the event loop.
+/* Opens a batch of transactions that will become one log entry, and returns 0 with that entry's
+ * index and timestamp. The caller then evaluates transactions, and must call either
+ * cluster_batch_propose() or cluster_batch_abandon() before it returns to the event loop.
  *
- * Fails with ERR_NOTLEADER, ERR_NOSPACE, ERR_NOTREADY (the barrier is not applied yet, or the
- * clocks disagree) or ERR_BUSY (the pipeline is full, or UNSTORED_BYTES_MAX bytes are waiting for
- * the disk). */
+ * Fails with ERR_NOTLEADER, ERR_NOSPACE, ERR_NOTREADY (a new leader has not applied its whole log
+ * yet, or the clocks disagree) or ERR_BUSY (too many entries are uncommitted, or UNSTORED_BYTES_MAX
+ * bytes are waiting for the disk). */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e);
-/* Returns the store's digest from before the open batch began, to be passed to entry_begin(). The
- * current digest already differs, because opening a batch sets the store's time. */
+/* Returns the hash (digest) that the store had before the open batch began. Pass it to
+ * entry_begin(). The store's current digest already differs, because opening a batch sets the
+ * store's time. */
 uint64_t cluster_batch_digest(const struct cluster *c);
 /* Closes the open batch and submits `entry` to the log, taking ownership of its bytes. On an error,
  * such as lost leadership, the batch is undone and its requests can be retried on another node. */
@@ -181,9 +192,9 @@ void cluster_batch_abandon(struct cluster *c);
  * The callback runs on the event loop. */
 typedef void (*cluster_read_cb)(void *arg, int status);
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg);
-/* Gets an index from the leader that covers all writes acknowledged before this call, and waits
- * until this node has applied it. Calls `cb` exactly once, on the event loop and after this
- * function has returned, with 0 and the index, ERR_NOQUORUM or ERR_CANCELED. */
+/* Gets a log index from the leader that covers all writes acknowledged before this call, and waits
+ * until this node has applied it. `cb` is called exactly once, later, on the event loop. It
+ * receives 0 and the index, or an error such as ERR_NOQUORUM, ERR_NOTREADY or ERR_CANCELED. */
 typedef void (*cluster_index_cb)(void *arg, int status, uint64_t index);
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg);
 /* Returns true if the known leader has not responded to this node's pings for several seconds. */
@@ -232,7 +243,7 @@ struct cluster_status {
     /* Text that says what a bootstrapping node is waiting for, or why the node is quarantined. It
      * is "" in any other role. */
     const char *waiting;
-    size_t waiting_cause_len; /* Length of the first part of `waiting`, which gives the cause. */
+    size_t waiting_cause_len; /* Length of the cause at the start of the text `waiting`. */
     /* The last part of `waiting`, which advises the operator. May be "". */
     const char *waiting_hint;
     const struct cluster_member *members; /* Valid until the next call of cluster_status(). */
@@ -248,7 +259,7 @@ void cluster_still_busy(struct cluster *c);
  * is not in memory. `data` is valid until the next event loop iteration. */
 struct cluster_entry {
     uint64_t term;
-    bool command, change; /* If both are false, the entry is a barrier. */
+    bool command, change; /* A batch of transactions, a Raft configuration, or neither (empty). */
     struct span data;
 };
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out);
@@ -278,9 +289,9 @@ enum change_kind {
 struct cluster_change {
     uint64_t id; /* Chosen at random by the requester. It identifies the change on every node. */
     int kind;
-    /* Address of the node that the change applies to. For REPLACE, that is the old node. For
-     * TRANSFER, "" selects the most up-to-date voter. For PROBE, which commits an empty entry, the
-     * address is "". */
+    /* Address of the node to add, remove, replace or make the leader. For CHANGE_TRANSFER, ""
+     * selects the most up-to-date voter. For CHANGE_PROBE, which only commits an empty entry, it is
+     * "". */
     const char *address;
     const char *other; /* The new node for REPLACE, otherwise "". */
     uint64_t timeout_ms;
@@ -291,8 +302,8 @@ enum change_stage {
     STAGE_REACHING, /* The leader is connecting to the new node. */
     STAGE_WAITING,  /* Another change must finish first. */
     STAGE_LOGGING,  /* The change is being written to the log. */
-    /* The new node is catching up. It has `match` of `last` entries, and `sent` of `total` snapshot
-     * bytes. */
+    /* The new node is catching up. In struct cluster_change_state, `match` and `last` show its
+     * progress in log entries, and `sent` and `total` in snapshot bytes. */
     STAGE_LEARNING,
     STAGE_PROMOTING,
     STAGE_HANDING, /* Leadership is being transferred. */

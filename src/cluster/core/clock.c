@@ -76,9 +76,9 @@ static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *
     return p->clock_ms != 0 && now_ms(c) - p->clock_ms <= CLOCK_FRESH_MS && is_voter(c, p->node_id);
 }
 
-/* Sorts the clock offsets and returns their median. For an even count it picks the middle value
- * that is closer to the local clock, so a two-node cluster never treats the leader's clock as
- * wrong. */
+/* Sorts the offsets of the nodes' clocks from the local clock, and returns their median. For an
+ * even count, it picks whichever of the two middle values is closer to 0. In a two-node cluster,
+ * the leader therefore never considers its own clock wrong. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
     qsort(offsets, n, sizeof *offsets, compare_offsets);
@@ -86,9 +86,10 @@ static int64_t median_offset(int64_t *offsets, unsigned n)
     return llabs(low) < llabs(high) ? low : high;
 }
 
-/* Returns 0 if this node's wall clock is close to the median of a majority of the voters, and
- * otherwise ERR_NOTREADY. *apart is true if the clock is too far off, and false if too few voters
- * have reported their time. *median_ms is set to the median's offset from this node's clock. */
+/* Compares this node's wall clock with the median of the voters' clocks. Returns 0 if they are
+ * close. Returns ERR_NOTREADY with *apart set to true if they are too far apart, or with *apart set
+ * to false if no majority has reported its time. *median_ms is set to the median minus this node's
+ * clock. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
 {
     int64_t offsets[CLUSTER_MEMBERS_MAX + 1];

@@ -37,7 +37,7 @@ enum lifecycle {
 
 struct cluster {
     struct env *env;                      /* Clocks, timers, background jobs, disk and network. */
-    const struct announcements *announce; /* Callbacks from lower submodules to higher ones. */
+    const struct announcements *announce; /* Callbacks that notify other submodules of events. */
     struct cluster_options o;             /* A copy of the options. The cluster owns its strings. */
     size_t nodes_count;                   /* Number of addresses in o.nodes. */
     /* Raft's election timeout and heartbeat interval. Most other timeouts in the cluster are
@@ -70,9 +70,10 @@ struct cluster {
     bool ready;
     bool installing; /* A received snapshot is replacing the log and the store. */
     bool run_again;  /* Something has changed, so the work loop must run another pass. */
-    /* Number of pending background jobs and snapshot writer callbacks that point to this cluster.
-     * The journal is closed only when this is 0. Appends, votes and journal restarts are not
-     * counted, because on a full disk they complete only when the journal closes. */
+    /* Number of pending background jobs and snapshot writer callbacks that point to this cluster. A
+     * shutdown waits until this is 0 before it closes the journal. The journal's own log and vote
+     * writes are not counted, because on a full disk they would keep the shutdown waiting
+     * forever. */
     unsigned jobs;
 
     /* The private state of each submodule. */
@@ -88,11 +89,11 @@ struct cluster {
 
 static inline uint64_t now_ms(const struct cluster *c) { return c->env->ops->mono_ms(c->env); }
 
-/* Callbacks through which lower submodules notify higher ones.
+/* Callbacks through which the cluster's submodules notify each other.
  *
- * A file may call only its own submodule and lower ones, which .ci/check-includes.lua enforces.
- * Calls in the other direction go through this table, which loop/submodules.c fills in. All
- * callbacks run on the event loop. */
+ * The submodules are layered. A file may call only its own submodule and those in lower layers,
+ * which .ci/check-includes.lua enforces. Calls to higher layers go through this table, which
+ * loop/submodules.c fills in. All callbacks run on the event loop. */
 struct announcements {
     /* Runs one pass of the work loop, which applies entries, completes reads and notifies the
      * cluster's owner. */

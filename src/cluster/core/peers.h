@@ -22,11 +22,12 @@ struct cluster_peer {
          * are none if n_entries is 0. */
         struct raft_append_entries held;
         size_t held_bytes;
-        /* Monotonic times: when entries were last sent, and until when they are sent without
-         * delay. */
+        /* sent_ms is when entries were last sent to this peer. Until clients_until_ms, new entries
+         * are sent without delay, because the peer's clients are waiting for them. Both are
+         * monotonic times. */
         uint64_t sent_ms, clients_until_ms;
-        /* Value of driver_state.progress_count when this peer last acknowledged new entries. A
-         * lower value means that it did so earlier. */
+        /* Orders the peers by when they last acknowledged new entries. The peer with the lower
+         * value did so earlier. The value comes from driver_state.progress_count. */
         uint64_t progress_rank;
     } pace;
     /* commit_notice.c */
@@ -35,8 +36,8 @@ struct cluster_peer {
     int64_t clock_base_ms; /* The peer's wall clock minus this node's monotonic clock. */
     uint64_t clock_ms;     /* Monotonic time of the peer's last clock sample, or 0 if none. */
     /* linearizable_reads.c */
-    /* Number of the last round in which the peer confirmed this node's leadership for reads, in the
-     * current term. */
+    /* The number of the last leadership check (WIRE_ROUND) that the peer has confirmed.
+     * Linearizable reads wait for these checks. */
     uint64_t echoed;
     /* quarantine.c */
     /* The digest that the peer reported for its state before entry reported_index. */
@@ -63,7 +64,8 @@ struct cluster_peer {
     /* The error code for why the connection is down, or 0 if unknown. `down` holds the message. */
     int down_code;
     char down[ERROR_MESSAGE_BYTES];
-    /* Identity of the node that was rejected at this address. rejected_id is 0 if there is none. */
+    /* The node ID, cluster ID and advertised address of a node whose handshake at this address
+     * ended in a rejection. rejected_id is 0 if there is none. */
     uint64_t rejected_id, rejected_cluster;
     char rejected_address[ADDRESS_BYTES_MAX + 1];
     uint32_t version;

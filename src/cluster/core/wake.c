@@ -111,8 +111,8 @@ void core_state_close(struct cluster *c)
 }
 
 /* Logs a fatal error and queues it for the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages. Only the first error is kept, unless a later one is the first to
- * stop the process. */
+ * also stops exchanging messages. A later error is ignored, unless it stops the process and the
+ * earlier one did not. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;
@@ -149,5 +149,5 @@ bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_proc
     return pending;
 }
 
-/* Lets cluster_fail() report another error, although one has already been reported. */
+/* Makes cluster_fail() report the next error. Normally it ignores every error after the first. */
 void allow_next_failure(struct cluster *c) { c->core_state->failed = false; }

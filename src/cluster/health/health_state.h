@@ -16,7 +16,7 @@ struct health_state {
      * full, or 0 if it never has. */
     uint64_t disk_tried_ms;
 
-    /* status.c: the memory that the last result of cluster_status() points to. */
+    /* The buffers that the last result of cluster_status() points to. */
     struct cluster_member *members;
     struct buf waiting;
 };

@@ -55,8 +55,9 @@ static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *
            raft_match_index(&c->raft, p->node_id, &match) == 0 && match >= up_to;
 }
 
-/* Returns true if the other voters that have healthy disks and have stored the log form a majority,
- * and the chosen next leader is one of them. */
+/* Returns true if the other nodes could continue without this leader. A majority of the voters must
+ * have healthy disks and an up-to-date log, and the voter that would lead next must be among
+ * them. */
 static bool others_can_take_over(const struct cluster *c)
 {
     uint64_t up_to = c->commit, next = transfer_choose_target(c);

@@ -47,7 +47,7 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->log_bytes = journal_log_bytes(c->journal);
     v->write_us = journal_write_us(c->journal);
     if (v->write_us < appends_age_ms(c) * 1000) {
-        /* Report the age of a pending append, because it may never complete. */
+        /* A disk write that is stuck never enters the average, so report its age instead. */
         v->write_us = appends_age_ms(c) * 1000;
     }
     v->free_bytes = journal_free_bytes(c->journal);
@@ -140,7 +140,8 @@ bool cluster_leader_deaf(struct cluster *c)
 int cluster_check_current(struct cluster *c, struct error *e)
 {
     int rc = cluster_local_ready(c, e);
-    /* A ready leader needs no check, because it steps down if it is cut off. */
+    /* An established leader needs no further check, because Raft makes it step down when it loses
+     * contact with the majority. */
     if (rc != 0 || (cluster_is_leader(c) && c->ready)) {
         return rc;
     }

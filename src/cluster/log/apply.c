@@ -191,14 +191,15 @@ static bool apply_one(struct cluster *c)
     uint64_t index = c->applied + 1;
     const struct log_entry *found = log_cache_get(&c->log, index);
     if (found == NULL) {
-        return false; /* A snapshot is being installed. */
+        return false; /* The entry is missing because a snapshot is being installed. */
     }
     struct log_entry e = *found;
     /* Keep the payload alive, because a callback may change the log cache. */
     payload_ref(e.payload);
     bool done = true;
     if (e.type == RAFT_COMMAND && is_oldest_own_batch(c, index)) {
-        ASSERT(state->own[0].term == e.term); /* Invariant C1 in cluster.h. */
+        /* A batch commits only in the term of its proposal (invariant C1 in cluster.h). */
+        ASSERT(state->own[0].term == e.term);
         bool internal = state->own[0].internal;
         c->applied = index;
         pop_own_batch(c);
@@ -260,8 +261,8 @@ static void apply_slice(struct cluster *c)
     }
 }
 
-/* Applies a limited number of committed log entries to the store, unless a follower must first
- * acknowledge its pending write. */
+/* Applies a limited number of committed log entries to the store. A follower postpones this until
+ * it has finished and acknowledged its current disk write. */
 void apply_run(struct cluster *c)
 {
     if (may_apply(c) && apply_is_due(c)) {
@@ -272,13 +273,14 @@ void apply_run(struct cluster *c)
     }
 }
 
-/* Makes the store changes of this node's own committed batches permanent. It is called when the
- * node stops leading, just before its uncommitted batches are undone. */
+/* Applies the batches that this node proposed as the leader and that have committed, which makes
+ * their changes permanent. It is called when the node stops leading, just before its uncommitted
+ * batches are undone. */
 void apply_own_committed(struct cluster *c)
 {
     struct log_state *state = c->log_state;
-    /* in_apply is already true if the configuration that is being applied has just removed this
-     * leader. */
+    /* This can run in the middle of applying an entry, if that entry is a configuration that
+     * removes this leader. The previous value of in_apply is therefore restored afterward. */
     bool inside = state->in_apply;
     state->in_apply = true;
     while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&
@@ -306,6 +308,7 @@ bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry
     return true;
 }
 
+/* Returns the index of the oldest log entry in memory, or the next index if there is none. */
 uint64_t cluster_first(const struct cluster *c)
 {
     return c->log.count > 0 ? c->log.first : log_cache_last(&c->log) + 1;

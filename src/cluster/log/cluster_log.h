@@ -11,8 +11,8 @@
 /* Checks whether a new leader has become ready, and calls the `ready` callback when a batch can be
  * opened. */
 void propose_run(struct cluster *c);
-/* Handles a change of the Raft state or term. It clears the leader's readiness and undoes
- * uncommitted batches. */
+/* Handles a change of the Raft role or term. The node stops accepting proposals, and undoes its
+ * uncommitted batches if it was the leader (`led`). */
 void propose_state_changed(struct cluster *c, bool led);
 
 /* Returns true if the oldest batch that this leader has proposed but not yet applied is the log
@@ -21,13 +21,14 @@ bool is_oldest_own_batch(const struct cluster *c, uint64_t index);
 /* Removes the oldest batch from the list of this leader's proposed batches, once it has been
  * applied. */
 void pop_own_batch(struct cluster *c);
-/* Undoes all speculative batches in the store, and schedules the `undone` callback. */
+/* Undoes the store changes of this leader's uncommitted batches, and schedules the `undone`
+ * callback. */
 void propose_undo(struct cluster *c);
 
 /* Returns true while a batch is open. No other entry may be appended during that time. */
 bool batch_is_open(const struct cluster *c);
 unsigned batches_in_flight(const struct cluster *c);
-/* Calls the `undone` callback if speculative batches have been undone since the last call. */
+/* Calls the `undone` callback if uncommitted batches have been undone since the last call. */
 void propose_notify_undone(struct cluster *c);
 /* Like cluster_batch_propose(), but for a batch of the cluster module itself, which has no client
  * responses. */
@@ -81,14 +82,15 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest);
 void digest_forget(struct cluster *c, uint64_t index);
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
-/* Returns the log index of the newest remembered digest. */
+/* Returns the log index of the most recent call of digest_remember(). */
 uint64_t digest_newest(const struct cluster *c);
 
 /* Pauses applying at an entry that does not match this node's state, and asks the other nodes for
  * their digests to find out which side is wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index);
 void mismatch_tick(struct cluster *c);
-/* Returns the index at which a digest mismatch has paused applying, or 0 if none. */
+/* Returns the index of the entry at which this node has stopped applying the log because the entry
+ * does not match its state, or 0 if there is none. */
 uint64_t mismatch_index(const struct cluster *c);
 void mismatch_end(struct cluster *c);
 

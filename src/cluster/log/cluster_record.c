@@ -37,6 +37,8 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
     return 0;
 }
 
+/* Proposes a log entry that sets `count` cluster records, which are small named values in the
+ * store. Stores the entry's index in *index unless that is NULL. */
 int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
                  struct error *e)
 {

@@ -73,5 +73,5 @@ void feature_raise_run(struct cluster *c)
     if (save_level(c, level, common) == 0) {
         log_info("all members support feature level %u; raising the cluster's level from %u",
                  common, level);
-    } /* After an error, such as a full pipeline, the next pass of the work loop tries again. */
+    } /* If the entry cannot be proposed now, the next pass of the work loop tries again. */
 }

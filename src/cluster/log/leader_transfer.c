@@ -93,6 +93,8 @@ void transfer_run(struct cluster *c)
     }
 }
 
+/* Starts transferring leadership to the voter at `address`, or to the best suited voter if
+ * `address` is "". `cb` is called later with the outcome. */
 void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg)
 {
     struct log_state *state = c->log_state;

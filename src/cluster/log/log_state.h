@@ -22,7 +22,8 @@ struct digest_mark {
 };
 
 struct write_probe {
-    /* `id` is 0 in a free slot. took_us is 0 until the entry commits. */
+    /* `id` identifies the test commit, and is 0 if this struct is unused. `index` is its log index.
+     * took_us is the time it took to commit, or 0 until then. */
     uint64_t id, index, began_ns, took_us;
     uint64_t polled_ms;
     bool reported; /* The result has been returned to the requester. */
@@ -30,7 +31,8 @@ struct write_probe {
 
 struct apply_wait {
     enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_SEND, APPLY_WAIT_DUE } state;
-    /* In APPLY_WAIT_WRITE, the first log index of the disk write that is awaited. */
+    /* In the state APPLY_WAIT_WRITE, the follower waits for the disk write that starts at this log
+     * index. */
     uint64_t write;
     struct env_timer *timer;
     struct env_defer iteration_end;
@@ -43,7 +45,7 @@ struct log_state {
     bool batch; /* A batch is open and has not been proposed or abandoned yet. */
     uint64_t batch_index, batch_digest;
     bool ready_wanted; /* The cluster's owner is waiting for the `ready` callback. */
-    bool barrier_sent; /* A barrier was submitted in the current term. */
+    bool barrier_sent; /* This leader has submitted the empty entry that starts its term. */
     /* Batches from index undone_first on were undone, and the `undone` callback has not been called
      * yet. */
     bool undone_pending;
@@ -62,8 +64,8 @@ struct log_state {
     /* Index of the entry whose digest mismatch has paused applying, or 0 if none. */
     uint64_t mismatch_index;
     uint64_t mismatch_digest, mismatch_requested_ms;
-    /* A majority has the same state digest as this node, so the entry at mismatch_index is applied
-     * as far as the store accepts it. */
+    /* A majority has the same state as this node, so the entry at mismatch_index is the faulty one.
+     * Only those of its transactions that the store accepts are applied. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
@@ -93,7 +95,8 @@ void apply_wait_close(struct cluster *c);
 /* Returns true if committed entries should be applied now. Otherwise it arranges for the work loop
  * to run when they should. */
 bool apply_is_due(struct cluster *c);
-/* Resets the delay once all committed entries are applied, so that the next entries wait again. */
+/* Resets the state of a follower's delay before it applies entries. Call it once all committed
+ * entries are applied, so that the next ones are delayed again. */
 void apply_wait_reset(struct cluster *c);
 
 #endif

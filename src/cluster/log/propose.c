@@ -34,6 +34,8 @@ bool batch_is_open(const struct cluster *c) { return c->log_state->batch; }
 /* Returns the number of batches that this node has proposed and that are still pending. */
 unsigned batches_in_flight(const struct cluster *c) { return c->log_state->own_count; }
 
+/* Returns true if the entry at `index` is the oldest one that this leader has proposed and not yet
+ * applied. */
 bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
 {
     return c->log_state->own_count > 0 && c->log_state->own[0].index == index;
@@ -83,8 +85,8 @@ void propose_notify_undone(struct cluster *c)
     c->run_again = true;
 }
 
-/* Resets the leader's readiness after libraft's role or term has changed. If this node was the
- * leader (`led`), its committed batches are kept and the others are undone. */
+/* Marks this node as not ready to propose entries, after its Raft role or term has changed. If it
+ * was the leader (`led`), its committed batches are kept and the others are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_state *state = c->log_state;
@@ -102,9 +104,9 @@ void propose_state_changed(struct cluster *c, bool led)
 
 /* ---- Readiness ----------------------------------------------------------------- */
 
-/* Appends a barrier unless the log already ends with an entry of the current term. Reads and
- * readiness need such an entry, but libraft appends one only in some cases (workaround 8 in
- * docs/internals/raft.md). */
+/* Appends an empty entry (a barrier) unless the log already ends with an entry of the current term.
+ * A new leader needs such an entry to learn what is committed, but libraft does not always append
+ * one (workaround 8 in docs/internals/raft.md). */
 static void submit_barrier(struct cluster *c)
 {
     if (c->log_state->barrier_sent ||
@@ -120,7 +122,8 @@ static bool pipeline_has_slot(const struct cluster *c)
     return c->log_state->own_count < PIPELINE_ENTRIES_MAX;
 }
 
-/* Returns 0 if this node is a ready leader whose clock agrees with the majority's. */
+/* Returns 0 if this node is the leader, has applied its whole log, and has a clock that agrees with
+ * the majority's. */
 static int check_ready(struct cluster *c, struct error *e)
 {
     if (!cluster_is_leader(c)) {
@@ -154,8 +157,9 @@ static bool majority_has_space(const struct cluster *c)
     return up < majority || with_space >= majority;
 }
 
-/* Returns 0 if a batch can be opened. That requires a ready leader, no leadership transfer, a free
- * slot in the pipeline, and disks that keep up and have space. */
+/* Returns 0 if the leader can open a new batch of transactions. It must be ready and must not be
+ * transferring leadership. Fewer than PIPELINE_ENTRIES_MAX entries may be in flight, and the disks
+ * must keep up and have space. */
 static int check_can_open(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
@@ -163,7 +167,7 @@ static int check_can_open(struct cluster *c, struct error *e)
         return rv;
     }
     if (raft_transferee(&c->raft) != 0 || is_transferring_to_stop(c)) {
-        /* libraft would reject the entry as "not leader", so report BUSY instead. */
+        /* During a transfer, libraft would reject the entry with a misleading "not leader". */
         return error_set(e, ERR_BUSY, "leadership is being transferred");
     }
     if (!pipeline_has_slot(c)) {
@@ -174,14 +178,14 @@ static int check_can_open(struct cluster *c, struct error *e)
                          UNSTORED_BYTES_MAX / (1024 * 1024));
     }
     if (!journal_has_space(c->journal)) {
-        /* This triggers before the disk is completely full, which leaves space for barriers and
-         * membership changes. */
+        /* The disk counts as full slightly early, so that there is still space for the entries that
+         * Raft and membership changes need. */
         error_set(e, ERR_NOSPACE, "the leader's disk is full");
         error_hint(e, "reads still work; free some disk space, and writes resume automatically");
         return ERR_NOSPACE;
     }
     if (!majority_has_space(c)) {
-        /* The leader could append the entry, but it would never commit. */
+        /* The leader could append the entry, but no majority could store it. */
         error_set(e, ERR_NOSPACE, "the disks of too many nodes are full");
         error_hint(
             e, "reads still work; free some space on those disks, and writes resume automatically");
@@ -250,6 +254,7 @@ int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, st
     return 0;
 }
 
+/* Returns the hash (digest) that the store had before the open batch began. */
 uint64_t cluster_batch_digest(const struct cluster *c)
 {
     ASSERT(c->log_state->batch);
@@ -322,6 +327,8 @@ int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e)
     return propose_batch(c, entry, false, e);
 }
 
+/* Submits the open batch to Raft. The batch belongs to the cluster module itself, so no client
+ * waits for a response. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
 {
     return propose_batch(c, entry, true, e);

@@ -168,12 +168,12 @@ void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index
     if (!p->member || !has_cluster(c)) {
         return;
     }
+    /* Without a digest for that index, this node sends no response. The requester then retries or
+     * relies on other nodes. */
     if (digest_known(c, index, &mine)) {
         struct buf b = BUF_INIT;
         wire_put_words(&b, WIRE_DIGEST, 2, index, mine, 0);
         peer_send(c, p, &b);
-        /* If this node has no digest for that index, it sends nothing. The requester retries or
-         * relies on other nodes. */
     }
     record_peer_digest(c, p, index, digest);
 }

@@ -37,7 +37,8 @@ static struct write_probe *find_probe(struct cluster *c, uint64_t id)
     return NULL;
 }
 
-/* Returns a probe slot that no requester is waiting on, or NULL if all are in use. */
+/* Returns an element of the array of test commits (write probes) that can be reused, because it is
+ * empty, its result was delivered or its requester is gone. Returns NULL if all are in use. */
 static struct write_probe *find_free_slot(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -65,8 +66,8 @@ static const struct write_probe *find_pending(const struct cluster *c)
     return NULL;
 }
 
-/* Starts the write probe `id`, which tests that the cluster can commit. It reuses an uncommitted
- * probe's barrier entry or submits a new one. Returns NULL if that is not possible now. */
+/* Starts a test commit (a write probe) with this `id`. It submits an empty log entry, or shares the
+ * entry of another probe that has not committed yet. Returns NULL if that is not possible now. */
 static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
 {
     struct write_probe fresh = { .id = id, .began_ns = c->env->ops->mono_ns(c->env) };
@@ -85,8 +86,9 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
     return p;
 }
 
-/* Starts or polls the write probe `id`, which tests that the cluster can commit an entry. Once it
- * has, st->match holds the commit's duration in microseconds and st->last the entry's index. */
+/* Starts a test commit (a write probe) with this `id`, or reports its progress in `st`. Once the
+ * entry has committed, st->match holds the time that took in microseconds, and st->last holds its
+ * log index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);

@@ -183,7 +183,8 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
     }
     bool drop = rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;
     journal_release_recovery(c->journal, &rec);
-    if (drop) { /* The journal reports a failure here through its fatal error callback. */
+    if (drop) {
+        /* Discard the log that the snapshot replaces. The `fatal` callback gets any error. */
         journal_restart(c->journal, c->log.snapshot_index, NULL, NULL);
     }
     return rv;

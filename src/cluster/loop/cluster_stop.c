@@ -93,6 +93,8 @@ static void stop_now(struct cluster *c)
     transport_close(c->transport, on_transport_closed, c);
 }
 
+/* Starts shutting the cluster node down, and calls `cb` once it has been freed. A leader first
+ * tries to transfer leadership. */
 void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
 {
     struct loop_state *state = c->loop_state;

@@ -54,8 +54,9 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* A peer with a different node ID is admitted if it has this cluster's ID. It joined
-         * through a configuration that this node has not received yet. */
+        /* Reject a node without a cluster that uses a member's address. If it has this cluster's
+         * ID, it is admitted despite its different node ID, because it has replaced that member in
+         * a configuration that this node has not received yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
@@ -186,6 +187,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     switch (ch) {
     case CHANNEL_RAFT: receive_raft(c, from, data, len); break;
     case CHANNEL_CLUSTER:
+        /* The kinds up to WIRE_CLOCK are used for bootstrapping, so any peer may send them. */
         if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
             (!other || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);

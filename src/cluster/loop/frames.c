@@ -62,8 +62,8 @@ static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const str
     return true;
 }
 
-/* Decodes and handles a frame that contains more than just numbers. Returns false if the frame is
- * unknown or cannot be decoded. */
+/* Decodes a frame whose fields are not all 64-bit numbers, and calls its handler. Returns false if
+ * the frame is unknown or cannot be decoded. */
 static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t kind,
                            struct reader *r)
 {
@@ -122,10 +122,10 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
 }
 
-/* Returns true for the kinds of frame that a node accepts even if its outdated configuration has
- * another node ID for the sender's address. A leader sends these frames to a node that was
- * disconnected for a long time. Accepting them is safe, because none of them counts toward a
- * majority. */
+/* Returns true for the kinds of frame that a leader needs to bring an outdated node up to date.
+ * That node's configuration may still list a previous node at the leader's address, so these frames
+ * are accepted even if the sender's node ID does not match. This is safe because none of them
+ * counts toward a majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

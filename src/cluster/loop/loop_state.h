@@ -7,7 +7,7 @@
 #include "cluster/core/peers.h"
 
 struct loop_state {
-    /* cluster_start.c: copies of the strings in struct cluster_options. */
+    /* Copies of the strings in struct cluster_options. */
     char *dir, *address, **nodes, *secret;
 
     /* work_loop.c */
@@ -50,8 +50,8 @@ int dispatch_open(struct cluster *c, struct error *e);
  * member-only frames from other peers. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len);
 
-/* Returns true if this kind of frame is accepted from a node of this cluster whose address has a
- * different node ID in the local configuration. */
+/* Returns true for the kinds of frame that are accepted even if the sender's node ID does not match
+ * its address in this node's configuration, which may be outdated. */
 bool frame_is_for_lagging_node(uint8_t kind);
 
 /* ---- Stopping (cluster_stop.c) --------------------------------------------------------------- */

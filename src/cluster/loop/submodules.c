@@ -1,5 +1,5 @@
-/* Opens and closes the cluster's submodules, and connects the callbacks through which lower
- * submodules notify higher ones. */
+/* Opens and closes the cluster's submodules, and connects the callbacks through which they notify
+ * each other. */
 #include "cluster/loop/loop_state.h"
 
 #include "base/mem.h"

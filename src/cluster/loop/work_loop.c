@@ -41,7 +41,8 @@ static void notify_role_change(struct cluster *c)
     c->run_again = true;
 }
 
-/* Reports undone batches, a role change and a fatal error, if any, to the cluster's owner. */
+/* Runs the pending callbacks to the cluster's owner: for uncommitted batches that were undone, for
+ * a change of role or leader, and for a fatal error. */
 static void notify_owner(struct cluster *c)
 {
     struct error e;

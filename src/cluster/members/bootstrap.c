@@ -270,9 +270,9 @@ bool bootstrap_is_founder(const struct cluster *c)
     return c->nodes_count > 0 && strcmp(c->o.nodes[0], c->o.address) == 0;
 }
 
-/* Returns true if the peer can join the cluster that this node is creating. Its hello frame must
- * show the same node list, and that it has neither a cluster nor an agreement to join another
- * node's. */
+/* Returns true if the peer can join the cluster that this node is creating. The peer must be
+ * connected and have the same node list. It must not belong to a cluster, or have agreed to join
+ * one that a different node is creating. */
 bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->listed && p->up && p->hello && p->hello_same_list &&
@@ -415,7 +415,9 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
     } else if (h->known == HELLO_STRANGER && state->bootstrap != BOOTSTRAP_PROMISED &&
                state->bootstrap != BOOTSTRAP_STRANGER) {
         set_bootstrap_state(c, BOOTSTRAP_STRANGER);
-    } /* For HELLO_CONFIG, wait for the configuration frame that follows. */
+    }
+    /* After HELLO_CONFIG, the node joins when the initial configuration arrives in the next
+     * frame. */
 }
 
 /* Handles a peer's hello frame, which carries its bootstrap state and node list. It replies if the
@@ -573,6 +575,6 @@ void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
                                ? BOOTSTRAP_GATHER
                                : BOOTSTRAP_WAIT;
     }
-    /* A list with one node has no peers to wait for, so it can bootstrap immediately. */
+    /* If this is the only listed node, it can create the cluster immediately. */
     founder_advance(c, true);
 }

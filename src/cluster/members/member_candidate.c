@@ -148,9 +148,9 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     return check_hello(c, p, node_id, st);
 }
 
-/* Checks whether the node that now runs at the address of the member `old` can replace that member,
- * and sets *node_id if so. The new node's connection is rejected as long as `old` is a member, so
- * this check can use only what the handshake revealed. */
+/* Checks whether the member `old` can be replaced by a different node that now runs at the same
+ * address, and sets *node_id if so. A node with an empty data directory cannot connect while `old`
+ * is a member, so the check uses the IDs from its rejected handshake. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {
@@ -163,7 +163,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
                     old->address);
         return ERR_CONFLICT;
     }
-    if (p != NULL && p->up) { /* The node was a member of this cluster before, and keeps its log. */
+    if (p != NULL && p->up) { /* A former member of this cluster is allowed to connect. */
         *node_id = p->link_id;
         return 0;
     }

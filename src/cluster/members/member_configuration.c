@@ -125,7 +125,7 @@ static void report_change(struct cluster *c, uint64_t index, const struct raft_s
 {
     struct cluster_member_change m = { s->address, change, s->id, index, voters };
     if (driver_had_entry_at_start(c, index)) {
-        /* The entry is being replayed after a restart, and was reported when it first committed. */
+        /* Do not report the change again when its entry is replayed after a restart. */
         return;
     }
     if (strcmp(change, "removed") == 0) {

@@ -74,7 +74,7 @@ static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t 
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
-        c->members_state->due = true; /* The pipeline is full. Try again when it has a free slot. */
+        c->members_state->due = true; /* No entry can be proposed now, so try again later. */
     }
 }
 
@@ -192,7 +192,7 @@ static bool step_add(struct cluster *c, struct member_op *op)
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
             struct cluster_peer *p = peer_find(c, op->address);
             if (p != NULL) {
-                /* The hello tells the node that it is now a member, which makes it join. */
+                /* The hello frame tells the new node that it is a member, which makes it join. */
                 bootstrap_send_hello(c, p, false);
             }
         }
@@ -227,7 +227,8 @@ static bool step_remove(struct cluster *c, struct member_op *op)
     return false;
 }
 
-/* Removes the new node of a failed change if it is still a learner, and then records the result. */
+/* Undoes a membership change that has failed or was canceled. If the new node is still a non-voting
+ * member (a learner), it is removed. Otherwise the change's result is recorded. */
 static void step_undo(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
@@ -267,6 +268,7 @@ static void drop_learners(struct cluster *c)
     }
 }
 
+/* Turns draining on or off. A draining node hands leadership to another voter whenever it can. */
 void cluster_drain(struct cluster *c, bool on)
 {
     c->members_state->draining = on;

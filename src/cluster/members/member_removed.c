@@ -49,8 +49,8 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
     }
 }
 
-/* Returns true if the pending removal notice is newer than any configuration that this node
- * knows. */
+/* Returns true if a peer's notice that this node was removed refers to a newer configuration than
+ * any that this node knows. */
 static bool is_removal_new(const struct cluster *c)
 {
     uint64_t known = c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index

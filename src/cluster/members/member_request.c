@@ -82,9 +82,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return a;
 }
 
-/* Remembers which leader is handing over leadership. If `stage` shows that a transfer has started,
- * this stores `by`, the address of the leader that reported the stage. The address is not available
- * later, because that node stops reporting itself as the leader during the transfer. */
+/* Stores `by` as the address of the old leader if `stage` shows that it has started a leadership
+ * transfer. The address is saved now because that node stops reporting itself as the leader during
+ * the transfer. */
 static void remember_old_leader(struct change_request *a, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && a->old_leader[0] == '\0') {
@@ -103,6 +103,7 @@ static void update_request_state(struct cluster *c, struct change_request *a,
     if (st->stage != STAGE_ASKING) {
         a->response_ms = now_ms(c);
     }
+    /* Only the kinds before CHANGE_TRANSFER (add, remove and replace) are stored in the log. */
     a->logged = a->logged || (st->stage >= STAGE_LOGGING && a->change.kind < CHANGE_TRANSFER);
     a->state = *st;
 }
@@ -179,9 +180,9 @@ static void fail_after_deadline(struct change_request *a)
     }
 }
 
-/* Returns true if the change request is finished. Before it answers, it marks the request as
- * finished if this node can see the outcome without the leader's response: leadership has moved, or
- * this node has been removed as requested. */
+/* Returns true if the change request is finished. In two cases, this node sees the outcome without
+ * a response from the leader and marks the request as finished itself: leadership has moved as
+ * requested, or this node has been removed as requested. */
 static bool check_done_locally(struct cluster *c, struct change_request *a)
 {
     const char *leader = leader_address(c);

@@ -169,8 +169,8 @@ static int reject_existing_member(struct cluster *c, const struct raft_server *s
 
 /* ---- Validating each kind of change ---------------------------------------------------------- */
 
-/* Checks that the node at `address` can be added, and stores its identity in `op`. If it cannot be
- * added now, `st` says why. */
+/* Checks that the node at `address` can be added, and stores its node ID and address in `op`. If it
+ * cannot be added now, `st` says why. */
 static int check_add(struct cluster *c, const char *address, struct member_op *op,
                      struct cluster_change_state *st)
 {
@@ -187,8 +187,8 @@ static int check_add(struct cluster *c, const char *address, struct member_op *o
     return rv;
 }
 
-/* Checks that a member can be removed without losing the quorum, and stores its identity in
- * `op`. */
+/* Checks that the member at `address` can be removed without losing the quorum, and stores its node
+ * ID and address in `op`. */
 static int check_remove(struct cluster *c, const char *address, bool force, struct member_op *op,
                         struct cluster_change_state *st)
 {
@@ -201,8 +201,8 @@ static int check_remove(struct cluster *c, const char *address, bool force, stru
     return check_quorum(c, s, force, st);
 }
 
-/* Checks that the member `old` can be replaced by the node `new`, and stores both identities in
- * `op`. */
+/* Checks that the member at the address `old` can be replaced by the node at `new`, and stores both
+ * node IDs and addresses in `op`. */
 static int check_replace(struct cluster *c, const char *old, const char *new, bool force,
                          struct member_op *op, struct cluster_change_state *st)
 {
@@ -215,7 +215,8 @@ static int check_replace(struct cluster *c, const char *old, const char *new, bo
     if (strcmp(old, new) != 0) {
         return check_add(c, new, op, st);
     }
-    /* An address can belong to only one member, so the old identity is removed first. */
+    /* The new node has the old one's address, and two members cannot share an address. The old
+     * member is therefore removed first, which must leave a quorum. */
     int rv = check_quorum(c, s, force, st);
     (void)snprintf(op->address, sizeof op->address, "%s", new);
     return rv != 0 ? rv : candidate_check_replaced(c, s, &op->node_id, st);
@@ -292,7 +293,7 @@ static void begin_operation(struct cluster *c, struct member_op *op, const struc
     op->deadline_ms = member_time(c) + a->timeout_ms;
     memset(&op->now, 0, sizeof op->now);
     if (member_save(c, op) != 0) {
-        st->stage = STAGE_REACHING; /* The pipeline is full. The next poll will try again. */
+        st->stage = STAGE_REACHING; /* Nothing was proposed. The next poll tries again. */
         return;
     }
     format_command(op, command, sizeof command);

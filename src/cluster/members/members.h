@@ -29,8 +29,8 @@ bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_pe
 /* ---- Explaining what a bootstrapping node is waiting for (bootstrap_status.c) ---------------- */
 
 void bootstrap_log_status(struct cluster *c);
-/* Appends a description of what this node is waiting for to `out`. If the text has the form "cause;
- * advice", returns the offset of the advice. Otherwise returns 0. */
+/* Appends a description of what this node is waiting for to `out`. If the text ends with advice for
+ * the operator, returns the offset of that advice, and otherwise 0. */
 size_t bootstrap_describe_wait(struct cluster *c, struct buf *out);
 /* Stores a message in p->rejection that shows both this node's list of nodes and the peer's. */
 void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
@@ -56,8 +56,8 @@ enum member_failure {
     MEMBER_DONE,
     MEMBER_FAILED, /* The change failed and left the voters unchanged. */
     MEMBER_CANCELED,
-    /* The replacement of a node timed out after only one of its two steps, adding and removing. The
-     * result's text says how to finish it. */
+    /* Replacing a node timed out halfway: the new node was added or the old one was removed, but
+     * not both. The result's text says how to finish the replacement. */
     MEMBER_HALF_DONE,
 };
 
@@ -68,7 +68,8 @@ struct member_op {
      * node. */
     uint64_t node_id, old_id;
     char address[ADDRESS_BYTES_MAX + 1], old[ADDRESS_BYTES_MAX + 1];
-    /* In MEMBER_UNDOING, the result to record once the change is undone. */
+    /* While a failed change is being undone (MEMBER_UNDOING), the result that will be recorded
+     * afterward. */
     struct member_result now;
     /* Results of recent changes, newest first. Unused slots have ID 0. */
     struct member_result results[MEMBER_RESULTS_KEPT];

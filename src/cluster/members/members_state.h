@@ -29,8 +29,8 @@ struct members_state {
     struct log_limit status_log;
     char logged_status[ERROR_MESSAGE_BYTES];
 
-    /* member_removed.c: the latest removal notice and its sender. The index is 0 if there is
-     * none. */
+    /* The latest notice from a peer that this node was removed (member_removed.c): the log index of
+     * the removal, the sender's term and its address. The index is 0 if there is no notice. */
     uint64_t notice_index, notice_term;
     char notice_sender[ADDRESS_BYTES_MAX + 1];
 
@@ -46,7 +46,7 @@ struct members_state {
     uint64_t timed_id, timed_deadline_ms;
     /* Monotonic time at which the running membership change times out at the latest. */
     uint64_t timeout_at_ms;
-    /* ID of the membership change to which round_goal and round_began_ms belong. */
+    /* ID of the membership change whose new node's progress round_goal and round_began_ms track. */
     uint64_t round_change_id;
     /* The log index that the new node must reach next while it catches up, and the time at which
      * that goal was set. */

@@ -23,9 +23,9 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Checks whether the commit index that the leader announced is in this node's log, with the
- * leader's current term. If so, it records (in `learned`) that the node may serve local reads once
- * it has applied that index. */
+/* Determines which log index this node must apply before it may serve local reads after a start.
+ * That is the leader's announced commit index, once this node's log has an entry of the current
+ * term at that index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -49,7 +49,8 @@ void caught_up_as_leader(struct cluster *c)
     state->current_ms = state->goal_ms = now_ms(c);
 }
 
-/* Clears the flag that records that this node has learned how far the log is committed. */
+/* Forgets the commit index that this node learned from a leader, so that it serves no local reads
+ * until it has caught up again. */
 void caught_up_reset(struct cluster *c) { c->driver_state->learned = false; }
 
 /* Returns the milliseconds since this node last knew that it had applied all committed entries. */
@@ -57,8 +58,9 @@ uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
     uint64_t at = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
-    /* A busy leader's "still leading" frames carry no commit index, but they also show that this
-     * node is current. */
+    /* A leader whose event loop is blocked sends only WIRE_LEADING frames, without a commit index.
+     * If this node has applied the last announced commit index, such a frame also shows that it is
+     * up to date. */
     if (c->applied >= state->leader_commit_index && state->leader_contact_ms > at) {
         at = state->leader_contact_ms;
     }

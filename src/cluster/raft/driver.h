@@ -70,9 +70,9 @@ void appends_invalidate(struct cluster *c);
 /* Under continuous load, a follower that is not needed for commits receives its entries in one
  * message at this interval. */
 #define PACE_MS      10
-/* Entries that are being delayed for batching are sent once no new entry has arrived for this long.
- * If the fastest follower stops responding, one commit is delayed by this time, or by up to PACE_MS
- * under continuous load. */
+/* Entries that are being held back for a follower are sent once no new entry has arrived for this
+ * many milliseconds. If the fastest follower fails, a commit therefore waits this long for the next
+ * one, or up to PACE_MS under continuous load. */
 #define PACE_LULL_MS 3
 
 int pacing_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
@@ -94,7 +94,8 @@ void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 
 /* Records that the leader of `term` has announced the commit index `commit`. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit);
-/* Checks again whether the log now contains the entry that the leader announced as committed. */
+/* Checks whether the log now contains the entry that the leader last announced as committed. Once
+ * that entry is applied, the node may serve local reads. */
 void caught_up_recheck(struct cluster *c);
 /* Marks this node as caught up because it is the leader and has applied its whole log. */
 void caught_up_as_leader(struct cluster *c);

@@ -106,9 +106,9 @@ static void hold_entries(struct cluster *c, struct cluster_peer *p,
     p->pace.held_bytes += bytes;
 }
 
-/* Returns true if the entries that are held back for this follower should be sent now. The batching
- * interval counts as over 1 ms early, so that they can be sent together with a new entry instead of
- * by the timer. */
+/* Returns true if the entries that are held back for this follower should be sent now. They are due
+ * 1 ms before PACE_MS has passed, so that they usually go out together with a new entry and the
+ * timer does not have to fire. */
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);
@@ -156,7 +156,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
     bool held = p->pace.held.n_entries > 0;
     if (m->type != RAFT_APPEND_ENTRIES || m->append_entries.n_entries == 0) {
-        send_held(c, p); /* Keep the messages in order (invariant PA1). */
+        send_held(c, p); /* Send the held-back entries first, to keep the order (invariant PA1). */
         send_message(c, m, stale);
     } else {
         hold_entries(c, p, &m->append_entries);

@@ -73,8 +73,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     ASSERT(index == log_cache_last(&c->log) + 1);
     struct log_payload *payload = state->submitting;
     if (payload == NULL) {
-        /* The entries were received, or are libraft's own barrier. They share one block, which the
-         * log now owns. */
+        /* These entries came from the leader or from libraft itself. Their data is in a single
+         * allocation, which the log now owns. */
         payload = payload_of_raft(entries[0].batch);
     }
     state->submitting = NULL;
@@ -112,6 +112,7 @@ uint64_t appends_age_ms(const struct cluster *c)
     return oldest != NULL ? (c->env->ops->mono_ns(c->env) - oldest->since_ns) / 1000000 : 0;
 }
 
+/* Returns the first log index of the oldest pending disk write, or 0 if none is pending. */
 uint64_t appends_oldest(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;

@@ -97,10 +97,10 @@ static bool should_ignore_rejection(const struct cluster *c, const struct cluste
             rejected <= match);
 }
 
-/* Rewrites a follower's AppendEntries result where libraft would mishandle it. A rejection is
- * hidden if it is outdated or a snapshot is being sent (invariants R2 and R6). If libraft still
- * waits for a snapshot whose transfer has ended, the rejection is changed to refer to that
- * snapshot, p->install_index (invariant R7). */
+/* Adjusts a follower's response to an AppendEntries before libraft sees it:
+ * - A rejection is cleared if it is outdated or a snapshot is being sent (invariants R2 and R6).
+ * - If a snapshot transfer has ended but libraft still waits for it, the rejected index is set to
+ *   the snapshot's index, which makes libraft stop waiting (invariant R7). */
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
@@ -180,9 +180,9 @@ static void clear_conf(struct cluster *c)
     raft_configuration_init(&c->raft.configuration);
 }
 
-/* Gives a node with an empty log a temporary configuration of itself and the candidate, because
- * libraft does not vote without one. Returns true if it did so. Voting is safe here: a node ID is
- * created with its data directory, so a node without entries has never acknowledged any. */
+/* Lets a node with an empty log vote, by giving libraft a temporary configuration that lists this
+ * node and the candidate. Returns true if it did so. Voting is safe: the node cannot have lost any
+ * acknowledged entries, because a node whose data is erased gets a new ID. */
 static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
 {
     struct raft_configuration *conf = &c->raft.configuration;
@@ -197,13 +197,16 @@ static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
     return true;
 }
 
-/* Passes one message to libraft. While libraft handles a RequestVote, this node counts as a voter
- * even if it is a learner or has an empty log. That is safe because the candidate decides which
- * votes count (invariant R5).
+/* Passes one message to libraft, with two workarounds for vote requests.
  *
- * libraft rejects all candidates while it knows a leader, and forgets a failed leader only when it
- * starts an election. It starts none as a learner or while an append is pending. In those cases,
- * this function makes libraft forget a leader that has been silent for an election timeout. */
+ * libraft lets only voters vote. A learner or a node with an empty log is therefore made a voter
+ * for the duration of the call. That is safe because the candidate decides which votes count
+ * (invariant R5).
+ *
+ * libraft also rejects all candidates while it knows a leader, and forgets a failed leader only
+ * when it starts an election itself. A node starts no election while it is a learner, has an empty
+ * log or has a pending disk write. In those cases, this function makes libraft forget a leader that
+ * has been silent for an election timeout. */
 static int deliver_message(struct cluster *c, struct raft_message *m)
 {
     struct raft_event event = { .type = RAFT_RECEIVE };
@@ -260,6 +263,7 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
     }
 }
 
+/* Decodes and checks a Raft message from a peer, and passes it to libraft. */
 void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
                   size_t len)
 {

@@ -107,9 +107,9 @@ static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
     }
 }
 
-/* Puts this node's term into a rejected pre-vote if it is higher than the candidate's. libraft
- * would repeat the candidate's term, so the candidate would never learn the higher one and could
- * never win (workaround 12 in docs/internals/raft.md). */
+/* Corrects the term in this node's rejection of a pre-vote if this node's term is higher than the
+ * candidate's. libraft would send back the candidate's own term, so the candidate would never learn
+ * the higher one and could never win (workaround 12 in docs/internals/raft.md). */
 static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_result *r)
 {
     uint64_t own = raft_current_term(&c->raft);

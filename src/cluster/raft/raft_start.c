@@ -84,9 +84,9 @@ static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_
 }
 
 /* Fills a RAFT_START event with the entries of the in-memory log. If libraft fails to start, it
- * frees the entry array and the block that each entry's `batch` points to. The event therefore gets
- * a new array and a dummy block. On success, libraft keeps only terms and decoded
- * configurations. */
+ * frees the entry array and the memory that the entries' `batch` fields point to. To protect the
+ * log from that, the event gets its own array, and `batch` points to a dummy allocation. After a
+ * successful start, libraft keeps no pointers to either. */
 static int fill_start_entries(const struct cluster *c, struct raft_event *event)
 {
     size_t n = c->log.count;

@@ -22,7 +22,7 @@ struct append {
  * cluster.h). */
 struct outbound {
     struct outbound *next;
-    uint64_t needs; /* The frame is sent when votes_durable reaches this value. */
+    uint64_t needs; /* The number of term and vote writes that must be durable first. */
     struct buf frame;
     char address[ADDRESS_BYTES_MAX + 1];
 };
@@ -80,8 +80,8 @@ struct driver_state {
     /* This node has applied every entry that was committed at this monotonic time. The value is 0
      * at first. */
     uint64_t current_ms;
-    /* goal_index is the commit index that a leader announced at time goal_ms. Once that index is
-     * applied, this node's state is current as of goal_ms. */
+    /* The commit index that a leader announced, and the time at which it did. Once this node has
+     * applied goal_index, it has every entry that was committed at goal_ms. */
     uint64_t goal_index, goal_ms;
 };
 

@@ -103,10 +103,11 @@ static int run_step(struct cluster *c, struct raft_event *event)
             pacing_send(c, &update.messages.batch[i], stale);
         }
     }
-    /* `update` must not be used below, because the following calls may step libraft again. Handle
-     * the state change before the commit index: a deposed leader must use its own commit index to
-     * decide which of its batches committed. The new leader's commit index may cover other entries
-     * that have replaced those batches. */
+    /* The calls below may run libraft again, which invalidates `update`.
+     *
+     * A role change must be handled before c->commit advances. A deposed leader uses c->commit to
+     * decide which of its batches committed, and the new leader's commit index may cover other
+     * entries that have replaced them. */
     if (c->raft.state != state->state_seen || c->raft.current_term != state->term_seen) {
         state_changed(c);
     }
@@ -160,6 +161,8 @@ int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, 
     return rv;
 }
 
+/* Submits a barrier, which is a log entry that changes no state. Returns 0 or a libraft error
+ * code. */
 int driver_submit_barrier(struct cluster *c)
 {
     struct buf b = BUF_INIT;

@@ -5,9 +5,9 @@
 #include "cluster/core/peers.h"
 #include "cluster/raft/driver.h"
 
-/* Returns the time of the next RAFT_TIMEOUT event. A leader gets at most one per heartbeat
- * interval, because libraft treats a follower that was silent between two events as unreachable
- * (workaround 14 in docs/internals/raft.md). */
+/* Returns the time at which libraft should get its next RAFT_TIMEOUT event. On a leader, these
+ * events are at least one heartbeat interval apart. If they were closer, libraft would consider a
+ * follower unreachable before it had time to respond (workaround 14 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
     uint64_t at = raft_timeout(&c->raft),
@@ -75,7 +75,8 @@ static void on_timer(void *arg)
     uint64_t now = now_ms(c), due = state->timer_at;
     state->timer_at = 0;
     if (!is_serving(c)) {
-        /* A removed node starts no elections. Entries from a leader will arm the timer again. */
+        /* A node that is not in service starts no elections. If it becomes a member again, the
+         * leader's next message restarts this timer. */
         return;
     }
     if (fired_late(c, due, now)) {
@@ -101,9 +102,9 @@ static void on_timer(void *arg)
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");
     }
-    /* If a server has changed to libraft's "spare" role, the time of the last message to it is no
-     * longer updated, so the next deadline is always in the past. Wait half a heartbeat to avoid a
-     * busy loop. */
+    /* libraft's next deadline can be stuck in the past, because libraft stops updating the last
+     * send time of a server that has changed to its "spare" role. Wait half a heartbeat interval to
+     * avoid a busy loop. */
     if (!is_halted(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
         state->timer_at = now + after;

@@ -95,6 +95,8 @@ static int reserve_slot(struct index_waits *h)
     return 0;
 }
 
+/* Calls `cb` with 0 once the log entry at `index` is applied, or with ERR_UNKNOWN after
+ * timeout_ms. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg)
 {

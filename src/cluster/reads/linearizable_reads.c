@@ -134,7 +134,7 @@ void reads_run(struct cluster *c)
         return;
     }
     if (!c->ready) {
-        return; /* A leader that is not ready may not know the newest commit index. */
+        return; /* A new leader may not know the latest commit index yet. */
     }
     mark_confirmed_reads(c);
     while (state->reads.first != NULL && state->reads.first->confirmed &&
@@ -145,7 +145,7 @@ void reads_run(struct cluster *c)
     }
     if (!state->round_open && state->reads.first != NULL && !state->reads.last->confirmed) {
         open_round(c);
-        if (round_has_majority(c)) { /* A sole voter confirms the round without any echo. */
+        if (round_has_majority(c)) { /* The only voter needs no responses from other nodes. */
             c->run_again = true;
         }
     }
@@ -165,7 +165,7 @@ void reads_tick(struct cluster *c)
     }
     if (state->round_open && cluster_is_leader(c) &&
         now - state->round_sent_ms >= c->heartbeat_ms) {
-        send_round(c); /* Resend the round, because a frame may have been lost in a reconnect. */
+        send_round(c); /* Repeat the requests, which may have been lost in a reconnect. */
     }
     index_waits_expire(c, now);
 }
@@ -199,8 +199,8 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
      * started before the read arrived (invariant RD1). */
     w->round = state->round + 1;
     w->last_index = log_cache_last(&c->log);
-    /* A leader that is not ready may not know the newest commit index, so the read waits for its
-     * whole log. */
+    /* A new leader may not know the latest commit index yet, so the read waits until the whole log
+     * is applied. */
     w->index = c->ready ? c->commit : w->last_index;
     w->deadline_ms = now_ms(c) + 4u * c->election_ms;
     QUEUE_PUSH(&state->reads, w, next);
@@ -226,6 +226,8 @@ static int explain_not_serving(const struct cluster *c, struct error *e)
     return ERR_NOTREADY;
 }
 
+/* Returns 0 if this node may serve reads from its own state, and otherwise ERR_NOTREADY with the
+ * reason in `e`. */
 int cluster_local_ready(const struct cluster *c, struct error *e)
 {
     if (is_quarantined(c)) {

@@ -35,7 +35,8 @@ struct index_request {
     cluster_index_cb cb;
     void *arg;
     uint64_t serial, index, deadline_ms, retry_ms;
-    /* A read or an index wait still points to this request, so it must not be freed. */
+    /* The request is waiting for a leadership check or for an entry to be applied. That callback
+     * points to the request, so it must not be freed. */
     bool waiting;
     int status;
 };
@@ -146,8 +147,9 @@ void read_index_tick(struct cluster *c)
     }
 }
 
-/* Fails pending read index requests with ERR_CANCELED, except those that a read or an index wait
- * still points to. */
+/* Fails the pending requests for a read index with ERR_CANCELED. It skips those that are waiting
+ * for a leadership check or for an entry to be applied, because canceling that wait finishes
+ * them. */
 void read_index_cancel(struct cluster *c)
 {
     for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {

@@ -12,9 +12,11 @@ void reads_state_close(struct cluster *c);
 
 void reads_run(struct cluster *c);
 void reads_tick(struct cluster *c);
-/* Abandons the current confirmation round, because this node has lost leadership. */
+/* Abandons the running leadership check for linearizable reads, because this node is no longer the
+ * leader. */
 void reads_end_round(struct cluster *c);
-/* Fails all pending reads, read index requests and index waits with ERR_CANCELED. */
+/* Fails all pending linearizable reads, read index requests and cluster_wait_index() calls with
+ * ERR_CANCELED. */
 void reads_cancel(struct cluster *c);
 
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round);

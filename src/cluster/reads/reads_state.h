@@ -48,7 +48,7 @@ struct reads_state {
 
 void index_waits_run(struct cluster *c);
 void index_waits_expire(struct cluster *c, uint64_t now);
-/* Fails all index waits with ERR_CANCELED and frees their heap. */
+/* Fails all pending cluster_wait_index() calls with ERR_CANCELED, and frees their memory. */
 void index_waits_cancel(struct cluster *c);
 
 #endif

@@ -67,8 +67,8 @@ static void backup_destroy(struct cluster_backup *b)
     mem_free(b);
 }
 
-/* Clears `busy` after a callback or job has completed. If the backup was freed in the meantime,
- * destroys it and returns true. */
+/* Call this when a callback or job of the backup has completed. If cluster_backup_free() was called
+ * in the meantime, it releases the backup's memory and returns true. */
 static bool destroy_if_freed(struct cluster_backup *b)
 {
     ASSERT(b->busy);
@@ -349,6 +349,8 @@ void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *a
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b) { return &b->head; }
 uint64_t cluster_backup_bytes(const struct cluster_backup *b) { return b->bytes; }
 
+/* Cancels the backup's callback and frees the backup. If a job is pending, the memory is released
+ * when it completes. */
 void cluster_backup_free(struct cluster_backup *b)
 {
     b->freed = true;

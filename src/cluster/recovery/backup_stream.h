@@ -29,11 +29,12 @@ uint64_t cluster_backup_bytes(const struct cluster_backup *b);
 /* Frees a backup stream. This is allowed at any time, and it cancels a pending callback. */
 void cluster_backup_free(struct cluster_backup *b);
 
-/* Receives the result of cluster_backup_file(), once and on the event loop. That function writes a
- * backup to backups/NAME in this node's data directory. `path` starts with the data directory as it
- * was given at startup. The name must be a plain file name, and an existing file causes
- * ERR_CONFLICT. If `keep` is not 0, only the last `keep` files are kept among those whose names
- * differ only in digits. */
+/* cluster_backup_file() writes a backup to backups/NAME in this node's data directory. NAME must be
+ * a plain file name, and an existing file causes ERR_CONFLICT. If `keep` is not 0, older backups
+ * whose names differ from NAME only in digits are deleted until `keep` files remain.
+ *
+ * This callback receives the result, once and on the event loop. `path` is the new file's path,
+ * which starts with the data directory as it was given at startup. */
 typedef void (*cluster_backup_file_cb)(void *arg, int status, const struct error *e,
                                        const struct backup_head *head, const char *path,
                                        uint64_t bytes);

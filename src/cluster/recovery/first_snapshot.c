@@ -10,14 +10,14 @@
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal.h"
 
-/* A restored cluster starts at this many log indices per millisecond since EPOCH_MS. No cluster
- * commits that many entries per millisecond on average, so the result exceeds any index of the old
- * cluster. At this rate, indices stay within 14 digits until 2087, and lua-cjson prints those
- * exactly. */
+/* The first log index of a restored cluster is the number of milliseconds since EPOCH_MS times this
+ * factor. No cluster commits 50 entries per millisecond on average, so the result exceeds any index
+ * of the old cluster. The indices stay within 14 digits until 2087, which is as many as lua-cjson
+ * prints exactly. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
-/* If the index derived from the clock is not above the last known log index, the restored cluster
- * starts this far beyond the last known index. */
+/* A restored cluster's first log index normally comes from the clock. If that would not be above
+ * the old cluster's last known index, this gap is added to the last known index instead. */
 #define FALLBACK_GAP    (UINT64_C(1) << 32)
 /* Limit on the first log index of a restored cluster. The store keeps indices in 48 bits, and the
  * new cluster needs room to grow. */
@@ -77,6 +77,8 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
     return rc == 0 && p->piece.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
+/* Writes the snapshot from which a restored or recovered one-node cluster starts, and stores its
+ * log index in *index. */
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e)
 {

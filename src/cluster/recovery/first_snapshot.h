@@ -9,7 +9,8 @@
 #include "store/store.h"
 
 struct first_snapshot {
-    /* The caller still owns the store. Its index is advanced to the snapshot's. */
+    /* The state to write. The caller keeps ownership, and the store's log index is advanced to that
+     * of the snapshot. */
     struct store *store;
     uint64_t last_index; /* The last known log index of the old cluster. */
     uint64_t term;

@@ -47,9 +47,8 @@ static void store_conf(struct cluster_inspection *out, uint64_t index, const voi
     out->conf_index = index;
 }
 
-/* Loads a snapshot into *store. Unless `conf_of` is NULL, the snapshot's Raft configuration is
- * stored in `conf_of`. If the snapshot is damaged, this records the damage in `in`, leaves *store
- * NULL and returns 0. */
+/* Loads a snapshot into *store, and its Raft configuration into `conf_out` unless that is NULL. If
+ * the snapshot is damaged, this records the damage in `in`, leaves *store NULL and returns 0. */
 static int load_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                          struct store **store, struct cluster_inspection *conf_of, struct error *e)
 {
@@ -161,6 +160,8 @@ static int load_starting_state(struct journal_inspection *in, struct cluster_ins
     return rc;
 }
 
+/* Rebuilds the state of a stopped node by replaying its log, and compares it with each snapshot on
+ * the way. Inconsistencies are added to the damage list of `in`. */
 int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *out, struct error *e)
 {
     const struct journal_recovery *rec = &in->found;

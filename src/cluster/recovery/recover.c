@@ -198,6 +198,8 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
     return rc;
 }
 
+/* Rewrites the data directory that `facts` describes into a new one-node cluster. If *pending is
+ * set, the work continues on the event loop, and `done` is called when `result` is complete. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e)

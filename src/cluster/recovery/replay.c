@@ -8,6 +8,8 @@
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
+/* Chooses the snapshot from which past requests are replayed: the newest one at or before `index`,
+ * or else the oldest one. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
 {
     struct snapshot_id id = replay_window_find(c, index);
@@ -139,7 +141,8 @@ struct replay_reader {
     char part[PART_BYTES];
 };
 
-/* Creates a reader for the replay data that `r` describes. Aborts if memory runs out. */
+/* Creates a reader for the snapshot file that cluster_replay_begin() chose in `r`. Aborts if memory
+ * runs out. */
 struct replay_reader *replay_reader_new(const struct cluster_replay *r)
 {
     struct replay_reader *reader = mem_must_alloc(sizeof *reader);
@@ -147,6 +150,8 @@ struct replay_reader *replay_reader_new(const struct cluster_replay *r)
     return reader;
 }
 
+/* Frees the reader, which may be NULL. If a read is pending, the reader is freed when it
+ * completes. */
 void replay_reader_free(struct replay_reader *r)
 {
     if (r != NULL && r->c != NULL) {

@@ -202,13 +202,15 @@ static int create_temp_journal(struct restore *x, struct journal_recovery *rec, 
 {
     struct journal_options jo = { .fatal = on_fatal };
     int rc = journal_open(x->env, x->temp_dir, &jo, &x->journal, rec, e);
-    /* ERR_CONFLICT means that the files belong to a concurrent restore. */
+    /* After ERR_CONFLICT, keep the directory, because another restore is using it. */
     if (rc != 0 && rc != ERR_CONFLICT) {
         remove_temp_dir(x);
     }
     return rc;
 }
 
+/* Verifies the backup `file` and builds a new data directory from it in DIR.restoring. If *out is
+ * set, the caller must wait for `closed`, and then call restore_finish() or restore_abandon(). */
 int restore_write(struct env *env, const char *file, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e)

@@ -1,10 +1,11 @@
-/* Keeps older snapshots, and the log after them, so that recent requests can still be replayed
- * after a new snapshot has been written. The replay window is the period for which requests stay
- * available (replay_window_ms).
+/* Keeps older snapshots, and the log entries after them, so that recent requests can still be
+ * replayed after a new snapshot has been written. Requests stay available for the period
+ * replay_window_ms, which is called the replay window.
  *
- * Two older snapshots are enough, however often backups are taken. The first is older than the
- * whole window. The second replaces the first once it is older than the window too. Index 0 stands
- * for the empty state of a new cluster, which needs no file. */
+ * Two older snapshots are enough, however often snapshots are taken. Replays start from the first,
+ * which was taken before the window began. Once the second is older than the window too, it takes
+ * the place of the first. Index 0 stands for the empty state of a new cluster, which needs no
+ * file. */
 #include <raft.h>
 #include <stdlib.h>
 
@@ -14,6 +15,8 @@
 
 #define DEFAULT_BYTES (32ull * 1024 * 1024)
 
+/* Returns how many bytes of log entries from before the newest snapshot may be kept so that past
+ * requests can be replayed. */
 uint64_t cluster_replay_bytes(const struct cluster *c)
 {
     if (c->o.replay_bytes != 0) {
@@ -86,7 +89,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
                 continue;
             }
             if (precedes_window(c, ids[i].index)) {
-                state->older_count = 0; /* This snapshot makes the earlier ones unnecessary. */
+                /* This snapshot predates the window, so older ones can go. */
+                state->older_count = 0;
             }
             if (state->older_count < JOURNAL_OLDER_SNAPSHOTS) {
                 state->older[state->older_count++] = ids[i];
@@ -96,8 +100,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
     journal_keep_snapshots(c->journal, state->older, state->older_count);
 }
 
-/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. ids[0]
- * stands for the empty state before entry 1. */
+/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. The
+ * empty state before entry 1 is a candidate too, with index 0. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 {
     struct snapshot_id ids[JOURNAL_SNAPSHOTS_LISTED + 1] = { { 0, 0 } };
@@ -123,6 +127,8 @@ void replay_window_advance(struct cluster *c, uint64_t index)
     state->began_ms = now_ms(c);
 }
 
+/* Returns true if a snapshot is due because replay_window_ms has passed since the last one
+ * began. */
 bool replay_window_wants_snapshot(const struct cluster *c)
 {
     return c->o.replay_window_ms != 0 &&

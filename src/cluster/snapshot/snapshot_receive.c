@@ -289,8 +289,8 @@ static void on_written(void *arg, int status)
     on_step_done(r);
 }
 
-/* Parses the current chunk of an incoming snapshot into the new store. After the last chunk, it
- * completes and verifies that store instead. This runs on a background thread. */
+/* Parses the current chunk of an incoming snapshot into the new store. If there are no more chunks,
+ * it finishes loading that store and verifies it. This runs on a background thread. */
 static void run_feed(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;

@@ -83,11 +83,12 @@ void snapshot_send_abort_all(struct cluster *c, const char *why)
     }
 }
 
+/* Aborts all outgoing snapshot transfers because this node has lost leadership. */
 void snapshot_send_stop_leading(struct cluster *c)
 {
     snapshot_send_abort_all(c, "this node is no longer the leader");
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        p->install_index = 0; /* libraft no longer waits for the snapshot either. */
+        p->install_index = 0; /* A former leader expects no peer to install a snapshot. */
     }
 }
 
@@ -209,6 +210,7 @@ static void on_job_done(struct env_job *job)
         send_begin(s);
         start_job(s);
     } else {
+        /* The frame starts with its kind, the transfer ID, the offset and the end flag. */
         size_t header = 1 + 8 + 8 + 1;
         s->offset += s->chunk.len - header;
         peer_send(c, s->peer, &s->chunk);

@@ -16,8 +16,8 @@ struct snapshot_state {
     struct snapshot_waiter *waiters;
     uint64_t size;         /* Size of the newest snapshot in bytes. */
     uint64_t bytes_before; /* Value of applied_bytes() when the last snapshot started. */
-    /* Index of a snapshot whose file is unreadable. It matters only while that snapshot is the
-     * newest. */
+    /* Index of a snapshot whose file is unreadable, or 0. It is ignored once a newer snapshot
+     * exists. */
     uint64_t damaged_index;
     uint64_t rewrite_retry_ms; /* Earliest time to rewrite the unreadable snapshot. */
     uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */

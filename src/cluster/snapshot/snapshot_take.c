@@ -35,9 +35,9 @@
 /* Bytes of the store that are encoded per event loop iteration. This takes well under a
  * millisecond. */
 #define SLICE_BYTES        (128 * 1024)
-/* When the log is compacted after a snapshot, about this many bytes of the entries that the
- * snapshot covers are kept, or more. A follower can then catch up from the log after a short
- * outage. This minimum does not apply if snapshot_bytes is set. */
+/* The minimum size of the old entries that stay in the log when it is compacted after a snapshot.
+ * They let a follower catch up from the log after a short outage. This minimum does not apply if
+ * the option snapshot_bytes is set. */
 #define TRAILING_BYTES_MIN (1024 * 1024)
 #define TRIGGER_BYTES      (64ull * 1024 * 1024)
 /* Delay before a failed or damaged snapshot is written again, so that a broken or full disk is not
@@ -89,9 +89,10 @@ static void taking_free(struct snapshot_taking *s)
 
 /* ---- Compacting the log after a snapshot ----------------------------------------------------- */
 
-/* Returns the last log index to remove after a snapshot at `index`. The entries that remain before
- * `index` total about an eighth of the log size that triggers a snapshot. The entry at `index`
- * always remains, and so do all entries after the oldest snapshot that is kept for replays. */
+/* Returns the last log index that compaction may remove after a snapshot at `index`. Some entries
+ * before the snapshot are kept for lagging followers: about an eighth of the log size that triggers
+ * a snapshot. The entry at `index` is always kept, and so are all entries that are needed to replay
+ * past requests. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
@@ -154,6 +155,7 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
 /* Schedules another attempt at a failed snapshot, after RETRY_MS. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
+    /* Count the entries since the last successful snapshot again, so that a new one is due. */
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
@@ -182,7 +184,7 @@ static void on_finished(void *arg, int status)
 
 static void write_slice(struct snapshot_taking *s);
 
-/* Releases the store's snapshot and abandons the partly written file. */
+/* Releases the copy-on-write view of the store, and deletes the partly written snapshot file. */
 static void drop_files(struct snapshot_taking *s)
 {
     if (s->snap != NULL) {
@@ -222,8 +224,8 @@ static void on_written(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Releases the store's snapshot after the last slice, and asks the journal to sync and rename the
- * file. */
+/* Releases the copy-on-write view of the store after its last slice has been written, and asks the
+ * journal to sync and rename the snapshot file. */
 static void finish_file(struct snapshot_taking *s)
 {
     struct journal_snapshot_writer *w = s->writer;
@@ -290,6 +292,7 @@ static int begin_snapshot(struct cluster *c)
     return 0;
 }
 
+/* Cancels the snapshot that is being written, if any. Its waiting callers get ERR_CANCELED. */
 void snapshot_abandon(struct cluster *c)
 {
     struct snapshot_taking *s = c->snapshot_state->taking;
@@ -300,12 +303,12 @@ void snapshot_abandon(struct cluster *c)
     c->snapshot_state->taking = NULL;
     drop_files(s);
     if (!s->writing) {
-        taking_free(s); /* Otherwise the pending journal callback frees it. */
+        taking_free(s); /* During a write, the journal's callback frees `s` instead. */
     }
 }
 
-/* Returns true if a snapshot can start now, and there are new entries or the last snapshot is
- * damaged. */
+/* Returns true if a snapshot can start now and would be useful, because entries have been applied
+ * since the last snapshot or its file is damaged. */
 static bool can_begin(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
@@ -314,6 +317,7 @@ static bool can_begin(const struct cluster *c)
            log_cache_term(&c->log, c->applied) != 0;
 }
 
+/* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c)
 {
     return c->snapshot_state->damaged_index != 0 &&
@@ -342,7 +346,8 @@ void snapshot_run(struct cluster *c)
     struct snapshot_state *state = c->snapshot_state;
     uint64_t trigger = trigger_bytes(c);
     if (snapshot_send_active(c)) {
-        /* Keep the entries that the follower will need after its snapshot (invariant SN3). */
+        /* Postpone compaction, because the follower that is receiving a snapshot will need the
+         * entries after it (invariant SN3). */
         trigger *= 4;
     }
     bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
@@ -365,6 +370,7 @@ void snapshot_run(struct cluster *c)
     }
 }
 
+/* Requests a snapshot, which the work loop starts. `cb` is called later with 0 or an error. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     cluster_schedule(c);
@@ -413,6 +419,7 @@ static int load_store_from_snapshot(struct cluster *c, struct journal_snapshot_r
     return rv;
 }
 
+/* Loads the store and the Raft configuration from a snapshot file at startup. */
 int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;

@@ -84,6 +84,7 @@ void log_cache_free(struct log_cache *l)
     log_cache_init(l);
 }
 
+/* Discards all entries, so that the log continues after a snapshot at `index` and `term`. */
 void log_cache_restart(struct log_cache *l, uint64_t index, uint64_t term)
 {
     drop_all(l);
@@ -92,6 +93,7 @@ void log_cache_restart(struct log_cache *l, uint64_t index, uint64_t term)
     l->snapshot_term = term;
 }
 
+/* Sets the index that the first entry of an empty cache will get. */
 void log_cache_begin(struct log_cache *l, uint64_t first)
 {
     ASSERT(l->count == 0);
@@ -151,6 +153,8 @@ void log_cache_truncate(struct log_cache *l, uint64_t index)
     }
 }
 
+/* Records a new snapshot at `index` and `term`, and removes the entries up to and including
+ * `drop_to`. */
 void log_cache_snapshot(struct log_cache *l, uint64_t index, uint64_t term, uint64_t drop_to)
 {
     l->snapshot_index = index;

@@ -21,10 +21,9 @@ struct log_payload {
 };
 
 /* Takes ownership of a block from raft_malloc(), and returns it as a payload with one reference.
- * payload_of_buf() makes a payload from a buffer's memory. Both abort the process if memory runs
- * out, because the log cannot skip an entry. */
+ * Aborts the process if memory runs out, because the log cannot skip an entry. */
 struct log_payload *payload_of_raft(void *base);
-/* Takes over the memory of `b`, and leaves `b` empty. */
+/* Like payload_of_raft(), but takes over the memory of `b` and leaves `b` empty. */
 struct log_payload *payload_of_buf(struct buf *b);
 struct log_payload *payload_ref(struct log_payload *p);
 void payload_unref(struct log_payload *p); /* Releases one reference. `p` may be NULL. */

@@ -126,6 +126,7 @@ int wire_get_change_state(struct reader *r, struct wire_change_state *s)
     return !r->failed && reader_left(r) == 0 ? 0 : ERR_CORRUPT;
 }
 
+/* Encodes a frame that consists of its kind and the first `n` of the numbers w0, w1 and w2. */
 void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0, uint64_t w1,
                     uint64_t w2)
 {

@@ -12,13 +12,14 @@
 #include "base/limits.h"
 
 enum wire_kind {
-    WIRE_HELLO = 1,           /* The sender's identity and state, for bootstrapping and joining. */
-    WIRE_PROMISE_REQUEST = 2, /* The bootstrapping node requests a promise to join its cluster. */
-    /* The sender has durably stored its promise to join the receiver's cluster. */
+    WIRE_HELLO = 1, /* The sender's identity and state, for bootstrapping and joining. */
+    /* The node that creates a cluster asks the receiver to agree to join it. */
+    WIRE_PROMISE_REQUEST = 2,
+    /* The sender has agreed to join the receiver's new cluster, and has stored that durably. */
     WIRE_PROMISE = 3,
     WIRE_CONFIG = 4, /* The initial configuration, which is identical for all nodes. */
     WIRE_CLOCK = 5,  /* The sender's wall clock time. */
-    WIRE_ROUND = 6,  /* The leader asks a follower to confirm its term, for a read. */
+    WIRE_ROUND = 6,  /* The leader asks a follower to confirm that it still leads, before a read. */
     WIRE_ECHO = 7,   /* The follower's confirmation of a WIRE_ROUND. */
     /* Carries the hash of the sender's state before a log index, and requests the receiver's hash
      * for the same index. */

@@ -27,9 +27,10 @@
     (FRAME_BYTES_MAX - 1024 - APPEND_HEAD_BYTES - MESSAGE_ENTRIES_MAX * ENTRY_HEAD_BYTES)
 _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits into a frame");
 
-/* Bit for disrupt_leader in a vote request, and for vote_granted in a vote result. */
+/* The first bit of the flags byte: disrupt_leader in a vote request, and vote_granted in a vote
+ * result. */
 #define FLAG_A 1
-#define FLAG_B 2 /* Bit for pre_vote in a vote request or result. */
+#define FLAG_B 2 /* The second bit of the flags byte: pre_vote in a vote request or result. */
 
 /* The `version` value that libraft sets in each type of message. */
 #define VERSION_REQUEST_VOTE   2
@@ -186,6 +187,8 @@ static bool read_server(struct reader *r, uint64_t *id, struct span *address, ui
     return *role == RAFT_STANDBY || *role == RAFT_VOTER || *role == RAFT_SPARE;
 }
 
+/* Validates an encoded Raft configuration: the format version 1, the number of servers, the
+ * servers, and zero padding to a multiple of 8 bytes. Returns 0 or ERR_CORRUPT. */
 int message_check_configuration(const void *data, size_t len, struct error *e)
 {
     struct {
@@ -452,6 +455,9 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
 
 /* ---- Splitting and freeing ------------------------------------------------------------------- */
 
+/* Splits an AppendEntries before the first configuration entry that follows other entries. `m`
+ * keeps the earlier entries, and `rest` gets a copy of the others. Returns false if nothing was
+ * split, with *status set to 0 or ERR_NOMEM. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
 {
     *status = 0;
