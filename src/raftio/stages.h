@@ -14,8 +14,8 @@
 #define STAGES(X)                                                                                  \
     X(READ, "read")       /* the event loop itself and socket reads */                             \
     X(PARSE, "parse")     /* parsing client requests and peer frames */                            \
-    X(POLICY, "policy")   /* running the command's Lua and its effects */                          \
-    X(ENCODE, "encode")   /* encoding the log entry, and the Raft core */                          \
+    X(POLICY, "policy")   /* running the command's Lua code and changing the store */              \
+    X(ENCODE, "encode")   /* encoding the log entry and running libraft */                         \
     X(JOURNAL, "journal") /* encoding the record and starting the write */                         \
     X(SEND, "send")       /* sending frames to other nodes */                                      \
     X(APPLY, "apply")     /* applying committed entries, notifying watchers */                     \
@@ -31,9 +31,9 @@ enum stage {
 
 /* The periods in which a booking waits on the leader without being processed. */
 #define WAITS(X)                                                                                   \
-    X(TURN, "turn")         /* from its arrival until it is evaluated */                           \
-    X(MAJORITY, "majority") /* from proposing its entry until the commit */                        \
-    X(DISK, "disk")         /* the part of MAJORITY until the local write is durable */
+    X(TURN, "turn")         /* from the booking's arrival until it is evaluated */                 \
+    X(MAJORITY, "majority") /* from proposing its log entry until that commits */                  \
+    X(DISK, "disk")         /* from proposing its log entry until it is on the leader's disk */
 
 enum wait {
 #define X(name, text) WAIT_##name,

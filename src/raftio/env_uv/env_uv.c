@@ -257,6 +257,7 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     int rc = uv_prepare_init(loop, &u->prepare) | uv_prepare_start(&u->prepare, on_prepare) |
              uv_check_init(loop, &u->check) | uv_check_start(&u->check, on_check);
     ASSERT(rc == 0);
+    /* Count the handles `prepare`, `check` and `async`. */
     u->handles = 3;
     u->prepare.data = u;
     u->check.data = u;

@@ -101,6 +101,8 @@ static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t l
     return (idle_value * (all - part) + busy_value * part) / all;
 }
 
+/* Returns how long a background job works between pauses: from 0.4 ms on an idle node down to 0.1
+ * ms on a busy one. */
 uint64_t env_uv_background_burst_ns(uint64_t load_permille)
 {
     return interpolate(400000, 100000, load_permille);

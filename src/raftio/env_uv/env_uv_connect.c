@@ -120,9 +120,9 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
 }
 
-/* Handles the timer of a connection request. If connecting to one address has timed out, it tries
- * the next. Otherwise the name lookup has failed or timed out, or the address is invalid, and it
- * reports the failure. */
+/* Handles the timer of a connection request. If the attempt on one address has timed out, this
+ * tries the next address. If no attempt is running, the host name was invalid or could not be
+ * resolved in time, and this reports the failure. */
 static void connect_expired(uv_timer_t *t)
 {
     struct connecting *c = t->data;
@@ -171,8 +171,8 @@ static int start_lookup(struct connecting *c, const char *host)
     return rc;
 }
 
-/* Starts connecting to the resolved addresses. If the lookup failed, it tries the fallback host
- * name once. */
+/* Starts connecting to the resolved addresses. If the lookup failed and address_fallback() knows an
+ * alternative for the host name, that name is looked up first. */
 static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
 {
     struct connecting *c = req->data;

@@ -28,8 +28,9 @@
 #include "base/mem.h"
 #include "raftio/env_uv/env_uv_impl.h"
 
-/* Size of each write when a file is filled with zeros. A commit may have to wait for one such
- * write. With 1 MiB, the p99 commit latency is three times as high. */
+/* Size of each write when a file is filled with zeros. It is small because a commit may have to
+ * wait for one such write. With 1 MiB, the 99th percentile of the commit latency is three times as
+ * high. */
 #define ZERO_BYTES ((size_t)64 * 1024)
 
 int env_uv_sys_error(struct error *e, const char *what, const char *path, int err)
@@ -65,8 +66,8 @@ static int open_retry(const char *path, int flags)
     return fd;
 }
 
-/* Opens a file. `flags` combines ENV_READ, ENV_WRITE, ENV_CREATE, ENV_EXCLUSIVE and
- * ENV_TRUNCATE. */
+/* Opens a file. `flags` combines ENV_READ, ENV_WRITE, ENV_CREATE, ENV_EXCLUSIVE, ENV_TRUNCATE and
+ * ENV_DIRECT. */
 int env_uv_file_open(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e)
 {

@@ -29,10 +29,12 @@ struct env_uv {
     uv_check_t check;     /* Runs the queued work after the loop has delivered I/O events. */
     /* Number of open libuv handles: `prepare`, `check`, `async`, `writes_poll` and `awake.idle`. */
     int handles;
-    QUEUE(struct env_defer) deferred[2]; /* Deferred calls, indexed by env_defer.late. */
-    /* Streams to read or flush at the end of the event loop iteration. */
+    /* Deferred calls: normal ones in deferred[0], and those marked `late` in deferred[1]. */
+    QUEUE(struct env_defer) deferred[2];
+    /* Streams to read at the end of the event loop iteration. */
     QUEUE(struct env_stream) readable;
-    /* Streams with data to send, indexed by env_stream.outgoing. */
+    /* Streams with data to send: accepted connections in dirty[0], and connections that this node
+     * opened in dirty[1]. */
     QUEUE(struct env_stream) dirty[2];
     /* Buffer of READ_BYTES that is filled and consumed within one env_uv_receive() call. */
     char *read_buffer;
@@ -124,7 +126,8 @@ void env_uv_handle_closed(uv_handle_t *h);
 void env_uv_notify_if_idle(struct env_uv *u);
 
 /* ---- Background jobs (env_uv_background.c) ---- */
-/* Throttling state of a background job. env_job.naps points to it. */
+/* The state with which env_uv_rest() slows down a background job. The job's field `naps` points to
+ * it. */
 struct env_uv_background {
     uint64_t woke_at_ns; /* Monotonic time at which the thread last woke up. */
     /* Monotonic time of the last load measurement, and the CPU time that the other threads had used
@@ -172,8 +175,8 @@ void env_uv_stream_close(struct env_stream *s);
 void env_uv_receive(struct env_uv *u);
 void env_uv_stream_pause(struct env_stream *s, bool paused);
 bool env_uv_is_dirty(const struct env_uv *u);
-/* Sends the queued data of a batch of dirty streams. It may call their `drained` callbacks, which
- * may call any env function. */
+/* Sends the output of a batch of the streams that have data queued. It may call their `drained`
+ * callbacks, which may call any env function. */
 void env_uv_flush(struct env_uv *u);
 void env_uv_stream_write(struct env_stream *s, struct buf *b);
 size_t env_uv_stream_queued(struct env_stream *s);

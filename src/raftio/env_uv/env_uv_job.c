@@ -180,7 +180,8 @@ void env_uv_jobs_close(struct env_uv *u)
 
 /* ---- The job queue ---- */
 
-/* Queues a background job, which env_uv_jobs_start() starts later. */
+/* Queues a job to run off the event loop. env_uv_jobs_start() starts it at the end of the
+ * iteration. */
 void env_uv_job(struct env *env, struct env_job *job)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -221,6 +222,7 @@ void env_uv_jobs_start(struct env_uv *u)
 
 /* ---- Waiting for all jobs to finish ---- */
 
+/* Calls `cb` once, at the end of the first event loop iteration that leaves no job outstanding. */
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
 {
     struct env_uv *u = (struct env_uv *)env;

@@ -82,8 +82,9 @@ static void handle_read_result(struct env_stream *s, const struct socket_call *c
     if (call->result < 0) {
         log_debug("read failed: %s", uv_strerror((int)call->result));
         env_uv_stream_close_with(s, ERR_IO);
-        /* An end of file is not saved, because the next read reports it again. */
     } else if (s->paused) {
+        /* A paused stream buffers its data. It can ignore an end of file, because the next read
+         * reports it again. */
         buf_put(&s->buffered, call->data, (size_t)call->result);
         if (s->buffered.failed) {
             env_uv_stream_close_with(s, ERR_NOMEM);
@@ -292,8 +293,8 @@ void env_uv_stream_finish(struct env_stream *s)
     }
 }
 
-/* Updates the stream after a send. `result` is the number of sent bytes that must still be removed
- * from the queue, or -errno. */
+/* Updates the stream after a send. `result` is -errno, or the number of bytes to remove from the
+ * front of the send queue, which is 0 if the caller has already removed them. */
 static void handle_send_result(struct env_stream *s, ssize_t result)
 {
     if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {

@@ -100,7 +100,7 @@ static void compact_samples(struct journal *j, uint64_t index)
         j->bytes_base = j->samples[drop].bytes;
         drop++;
     }
-    drop -= drop > 0; /* Keep the last of these samples, because it is the new base. */
+    drop -= drop > 0; /* Keep the last sample at or before `index`, where the log now starts. */
     if (drop > 0) {
         j->samples_count -= drop;
         memmove(j->samples, j->samples + drop, j->samples_count * sizeof *j->samples);
@@ -197,7 +197,8 @@ static void write_run(struct env_job *job)
     j->write.status = rc != 0 ? rc : log_flush(&j->log, e);
 }
 
-/* Performs a direct write on a worker, for an env that cannot submit it asynchronously. */
+/* Writes and syncs the prepared batch in j->direct on a worker thread. This is the fallback if the
+ * write cannot be submitted to the kernel asynchronously. */
 static void direct_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -240,7 +241,8 @@ static void write_done(struct env_job *job)
  * callback. */
 static void run_nothing(struct env_job *job) { (void)job; }
 
-/* Completes a batch that was written as a single direct write. */
+/* Completes a batch that was encoded on the event loop and written with a single call (a direct
+ * write). */
 static void direct_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -335,7 +337,8 @@ static void start_write(struct journal *j, bool direct)
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
     j->env->ops->job(j->env, &j->write.job);
-    /* Poll for 1.25 times the average duration of a write. */
+    /* If writes are fast, busy-poll for the result instead of sleeping, for 1.25 times the average
+     * duration of a write. The factor 1250 also converts microseconds to nanoseconds. */
     if (direct && j->write_us < QUICK_WRITE_US) {
         j->env->ops->stay_awake(j->env, j->write_ns + j->write_us * 1250);
     }
@@ -420,6 +423,8 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
     j->compact_index = index;
 }
 
+/* Marks the entries below `index` as no longer needed, and deletes the segments that contain only
+ * such entries. */
 void journal_compact(struct journal *j, uint64_t index)
 {
     if (index > j->next_index) {
@@ -483,6 +488,7 @@ static void on_deferred_pump(void *arg)
     journal_continue_close(j);
 }
 
+/* Finishes opening the journal: measures the free disk space and starts the periodic timer. */
 int journal_start(struct journal *j, struct error *e)
 {
     j->pump = (struct env_defer){ .cb = on_deferred_pump, .arg = j };
@@ -533,7 +539,8 @@ void journal_continue_close(struct journal *j)
         return;
     }
     if (j->spare_postponed && !j->write.running) {
-        /* The last attempt to create the next segment has failed. */
+        /* The queued operations need a new log segment, and the last attempt to create it has
+         * failed. */
         journal_fail_queued(j, j->spare_error);
     }
     if (!is_idle(j)) {

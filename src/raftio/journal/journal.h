@@ -96,9 +96,9 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg);
 
 typedef void (*journal_cb)(void *arg, int status);
 
-/* Stores the node's identity durably. journal_set_vote() and journal_set_vote_now() store the Raft
- * term and vote. journal_set_vote() is asynchronous and calls cb when the vote is durable.
- * The other two functions block and are meant for startup. */
+/* These functions durably store the node's identity, or its Raft term and vote. journal_set_vote()
+ * is asynchronous and calls cb when the vote is durable. journal_set_identity() and
+ * journal_set_vote_now() block, and are meant for startup. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e);
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg);
 int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e);
@@ -119,8 +119,9 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
  * rejected with NOSPACE. Free space is checked in the background every second and after ENOSPC, so
  * the journal recovers automatically. */
 bool journal_has_space(const struct journal *j);
-/* Returns the size of the log from the compaction index on, including queued records, accurate to
- * 64 KiB. This is how much space a snapshot would free. */
+/* Returns the size of the log entries that have not been compacted, including those that are still
+ * queued for writing. The result is accurate to 64 KiB. This is how much space a snapshot would
+ * free. */
 uint64_t journal_log_bytes(const struct journal *j);
 
 /* Returns the moving average of the time to write a batch, in microseconds, including the fsync and

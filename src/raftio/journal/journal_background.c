@@ -179,6 +179,8 @@ static void tick_run(struct env_job *job)
         j->tick_writes_mark ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
 }
 
+/* Returns true if `free_bytes` is less than the configured reserve, plus the size of the next log
+ * segment if that has not been allocated yet. */
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
 {
     bool has_spare = j->spare_ready || j->spare.running;
@@ -221,8 +223,9 @@ static void tick_done(struct env_job *job)
  * synced. */
 void journal_start_tick(struct journal *j)
 {
-    /* Record how far the log is synced (the mark) only if the log is idle. During a write the
-     * worker owns `log.durable`, and the next record will store that position anyway. */
+    /* Write the synced position to the file `mark` only if the log is idle. During a write, only
+     * the worker may read `log.durable`, and the next log record will store that position
+     * anyway. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = idle ? j->log.durable : 0;
     j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;

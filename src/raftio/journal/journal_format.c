@@ -52,7 +52,8 @@ bool bytes_are_zero(const uint8_t *p, size_t len)
 
 /* ---- Frames: magic, version, content and an 8-byte checksum ---- */
 
-/* Zeroes a header or slot of `len` bytes, and writes its magic number and format version. */
+/* Starts encoding a file header or other fixed-size record of `len` bytes: zeroes it, and writes
+ * its magic number and format version. */
 static void frame_begin(uint8_t *out, size_t len, const char magic[8])
 {
     memset(out, 0, len);
@@ -60,11 +61,12 @@ static void frame_begin(uint8_t *out, size_t len, const char magic[8])
     put32(out + 8, JOURNAL_VERSION);
 }
 
-/* Writes the checksum of a header or slot of `len` bytes into its last 8 bytes. */
+/* Finishes a file header or other fixed-size record by writing its checksum into its last 8
+ * bytes. */
 static void frame_end(uint8_t *out, size_t len) { put64(out + len - 8, hash64(out, len - 8)); }
 
-/* Checks the magic number, version and checksum of a header or slot of `len` bytes, of which `have`
- * were read. */
+/* Checks the magic number, version and checksum of a file header or other fixed-size record. `len`
+ * is its full size, and `have` is the number of bytes that could be read. */
 static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
                                       const char magic[8])
 {
@@ -109,9 +111,12 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
     return get64(p + 16) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
 }
 
-/* Layout of a record, by byte offset: 0 checksum of the rest, 8 payload length, 12 kind, 13 type,
- * 14 magic, 16 term, 24 index, 32 durable position, 40 payload padded with zeros to a multiple of
- * 8. */
+/* Appends a log record to `out`. The fields are at these byte offsets:
+ * - 0: checksum of the rest
+ * - 8: payload length
+ * - 12: record kind, 13: entry type, 14: magic number
+ * - 16: term, 24: index, 32: position up to which the log was synced
+ * - 40: payload, padded with zeros to a multiple of 8 bytes */
 void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const struct log_record *r)
 {
     size_t size = record_bytes(r->len);
@@ -137,6 +142,8 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
     out->len += size;
 }
 
+/* Decodes the log record at `p` and verifies its checksum. record_encode() shows the layout. On
+ * FORMAT_OK, *size is the size of the whole record. */
 enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id, uint64_t position,
                                  struct log_record *out, size_t *size)
 {

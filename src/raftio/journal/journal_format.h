@@ -18,7 +18,9 @@
 #define SEGMENT_HEADER_BYTES   64
 #define RECORD_HEADER_BYTES    40
 #define SLOT_BYTES             64
-#define MARK_SLOT_STRIDE       512 /* Keeps the two slots of the mark file in different sectors. */
+/* Distance between the two copies of the record in the file `mark`, which puts them in different
+ * disk sectors. */
+#define MARK_SLOT_STRIDE       512
 #define IDENTITY_BYTES         512
 #define SNAPSHOT_HEADER_BYTES  64
 #define SNAPSHOT_BLOCK_HEADER  16
@@ -94,7 +96,8 @@ enum slot_kind { SLOT_VOTE, SLOT_MARK };
 
 struct file_slot {
     uint64_t sequence; /* The slot with the highest sequence number is the current one. */
-    /* For a vote, the term and the node voted for. For a mark, the synced log position and 0. */
+    /* In a vote file, `a` is the term and `b` is the ID of the node voted for. In the file `mark`,
+     * `a` is the position up to which the log has been synced and `b` is 0. */
     uint64_t a, b;
 };
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,

@@ -63,8 +63,8 @@ struct log_writer {
     uint64_t spare_capacity;
     uint64_t next_index; /* Index that the next appended entry must have. */
     uint64_t durable;    /* Everything before this position has been synced. */
-    /* Offset at which the data already written to the segment ends. The buffered records will be
-     * written to [range_at, offset). */
+    /* The segment has been written up to this offset. The buffered records go between it and
+     * `offset`. */
     uint64_t range_at;
     /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
     struct buf range;
@@ -117,7 +117,8 @@ struct replay_segment {
     const uint8_t *data;
     size_t size;
     bool last; /* This is the last non-empty segment, the only one that can end in a torn write. */
-    /* replay_segment() sets this field and the ones below it. */
+    /* The log index at which the segment starts. This field and the ones below it are the results
+     * of replay_segment(). */
     uint64_t first_index;
     uint64_t end;       /* Offset after the last valid record. */
     bool sealed;        /* The segment ends with RECORD_SEAL. */
@@ -136,7 +137,8 @@ struct opening {
     struct journal_recovery *rec;
     struct error *e;
     struct journal_inspection *inspection; /* NULL unless called by journal_inspect(). */
-    /* The files found in the directory. */
+    /* The files found in the directory: the numbers of the log segments, and the names of
+     * unfinished *.part files. */
     uint64_t *numbers;
     size_t count, cap;
     char (*parts)[JOURNAL_NAME_BYTES];
@@ -228,8 +230,8 @@ struct op {
     struct journal_entry entries[];
 };
 
-/* A sample of the log's cumulative size. Samples let journal_log_bytes() reflect a compaction at
- * any index, although files are only deleted a whole segment at a time. */
+/* Records how large the log was at one entry. journal_log_bytes() uses these samples to subtract
+ * the compacted entries, which stay on disk until their whole segment can be deleted. */
 struct size_sample {
     uint64_t index, bytes; /* `bytes` is the total size of all records before entry `index`. */
 };
@@ -253,7 +255,8 @@ struct journal {
     QUEUE(struct op) waiting;
     struct op *running; /* The operations that the write job is writing. */
     struct background write;
-    struct env_write direct; /* The current write, if it needs no worker. */
+    /* The current write, if it goes to the kernel without a worker thread. */
+    struct env_write direct;
     /* Start time of the write job, and the moving average of its duration. */
     uint64_t write_ns, write_us;
     struct env_defer pump;
@@ -265,8 +268,9 @@ struct journal {
     uint64_t spare_number;
     uint64_t spare_bytes; /* Capacity of the segment that is being created. */
     struct env_file *spare_file;
-    bool spare_ready; /* Copy of `log.spare != NULL` that is safe to read while a write job runs. */
-    int spare_error;  /* Transient error of the last attempt to create the next segment, or 0. */
+    /* The next segment exists. Unlike log.spare, this may be read during a write. */
+    bool spare_ready;
+    int spare_error; /* Transient error of the last attempt to create the next segment, or 0. */
     bool spare_postponed; /* The next attempt is postponed until the next tick. */
 
     struct background removal; /* The job that deletes old segments. */
@@ -325,8 +329,7 @@ void journal_destroy(struct journal *j);
 
 #define JOURNAL_TICK_MS 1000
 
-/* Starts deleting the segments that precede the last segment whose first index is at or below
- * compact_index. */
+/* Starts deleting the log segments that contain only entries below compact_index. */
 void journal_remove_old_segments(struct journal *j);
 /* Requests the creation of the next log segment (the spare), with a size of at least `bytes`. No
  * batch that could need the spare starts while it is being created (see batch_limit()), so the

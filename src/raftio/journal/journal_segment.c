@@ -81,6 +81,8 @@ done:
     return rc;
 }
 
+/* Returns how many bytes of records fit into a log segment of size `capacity` after `offset`. It
+ * leaves space for the header, if that is not written yet, and for the final (seal) record. */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset)
 {
     uint64_t used = (offset == 0 ? SEGMENT_HEADER_BYTES : offset) + record_bytes(0);
@@ -112,17 +114,16 @@ static int no_memory(struct error *e)
 
 static uint64_t range_begin(const struct log_writer *w) { return round_down_to_block(w->range_at); }
 
-/* Returns the file offset at which the write of the buffered records ends, which is normally the
- * next block boundary. It is earlier if the file ends inside that block, as in segments from older
- * versions. If such a file is too short for the segment's final (seal) record, the write extends
- * it. */
+/* Returns the file offset at which the write of the buffered records ends. Writes are padded to the
+ * next block boundary, but the padding must not extend the file. That matters for segments from
+ * older versions, whose size may not be a multiple of the block size. */
 static uint64_t range_end(const struct log_writer *w)
 {
     uint64_t end = round_up_to_block(w->offset);
     if (end <= w->capacity) {
         return end;
     }
-    /* The file ends inside the last block. */
+    /* Stop at the end of the file, unless the segment's final (seal) record reaches beyond it. */
     return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
@@ -182,6 +183,7 @@ void log_written(struct log_writer *w)
     w->durable = position_make(w->number, w->offset);
 }
 
+/* Writes the buffered log records, padded with zeros to whole blocks, and syncs the file. */
 int log_flush(struct log_writer *w, struct error *e)
 {
     static const uint8_t zeros[ENV_BLOCK_BYTES];
@@ -272,7 +274,8 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     case RECORD_TRUNCATE: w->next_index = r->index; break;
     case RECORD_RESTART:
         w->next_index = r->index + 1;
-        /* A first index of 0 allows all earlier segments to be deleted. */
+        /* A restart makes all earlier segments obsolete. Setting this segment's first index to 0
+         * lets journal_remove_old_segments() delete them. */
         w->segments[w->segments_count - 1].first_index = 0;
         break;
     default: break;

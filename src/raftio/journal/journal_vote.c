@@ -125,7 +125,8 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
     if (rc == 0) {
         rc = slots_write_mark(s, 0, e);
     }
-    /* Write the mark again to fill the other slot, so that the file has its final size. */
+    /* The file `mark` holds two records, which are written alternately. Write the second one too,
+     * so that the file has its final size. */
     return rc != 0 ? rc : slots_write_mark(s, 0, e);
 }
 

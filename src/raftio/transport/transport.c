@@ -531,6 +531,8 @@ void transport_push(struct transport *t, const char *address)
     }
 }
 
+/* Starts the handshake on an incoming peer connection. If too many handshakes are in progress, the
+ * oldest one is closed. */
 void transport_accept(struct transport *t, struct env_stream *stream)
 {
     if (t->closing) {

@@ -237,7 +237,8 @@ void conn_set_up(struct peer_conn *c)
 
 /* ---- Receiving frames ---- */
 
-/* Handles a control frame: a keep-alive, the acceptor's welcome, or a rejection. */
+/* Handles a control frame: a keep-alive, the notice that the peer has accepted this node's
+ * connection, or a rejection. */
 static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
@@ -444,6 +445,7 @@ static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
            (ms >= LINK_FRAME_MS || c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);
 }
 
+/* Closes the connection if it has timed out, and sends a keep-alive if one is due. */
 void conn_tick(struct peer_conn *c, uint64_t now)
 {
     switch (c->state) {

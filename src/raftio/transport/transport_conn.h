@@ -74,8 +74,8 @@ struct conn_shared {
 
 /* Maximum size of a greeting: the header and an identity with the longest address. */
 #define GREETING_BYTES_MAX  (12 + NONCE_BYTES + 8 + 8 + 4 + 4 + 1 + 255)
-/* Maximum size of a handshake message. The longest are an ANSWER, and a PROOF that includes a
- * rejection. */
+/* Maximum size of a handshake message. It must fit the two longest types: MESSAGE_ANSWER, and
+ * MESSAGE_PROOF with the text of a rejection. */
 #define HANDSHAKE_BYTES_MAX 1024
 
 struct peer_conn {
@@ -100,8 +100,9 @@ struct peer_conn {
     size_t handshake_in_len;
     /* State for sending and receiving frames. */
     struct frame_cipher *cipher_out, *cipher_in;
-    struct buf in;                 /* The incomplete incoming frame. */
-    struct buf text;               /* Plaintext of the last frame that arrived in a single read. */
+    struct buf in; /* The incomplete incoming frame. */
+    /* Scratch buffer for decrypting a frame that arrived in one read. */
+    struct buf text;
     uint64_t in_since_ms;          /* When the first byte of `in` arrived. */
     struct peer_conn *prev, *next; /* Links in the transport's list of connections. */
 };

@@ -161,6 +161,8 @@ static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *te
     return len == 0 || EVP_CipherUpdate(s->ctx, to, &done, text, (int)len) == 1;
 }
 
+/* Writes the next outgoing frame's `text`, encrypted if the mode requires it, and its MAC to `out`.
+ * The MAC also covers `head`. */
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out)
 {
@@ -175,6 +177,8 @@ bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *
            EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_GET_TAG, MAC_BYTES, out + len) == 1;
 }
 
+/* Verifies the next incoming frame, which is `len` bytes at `sealed` followed by the MAC. Returns
+ * its plaintext, or NULL if the MAC is wrong. */
 const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
                                  size_t len, uint8_t *plaintext)
 {

@@ -1,9 +1,10 @@
-/* The transport's cryptography, all of which comes from libcrypto: HMAC-SHA-256 for proofs and key
- * derivation, X25519 for forward secrecy, and AES-256-GCM for frames.
+/* The transport's cryptography, all of which comes from libcrypto: HMAC-SHA-256 for authentication
+ * and key derivation, X25519 for forward secrecy, and AES-256-GCM for frames.
  *
- * A base key is derived from the cluster secret. Each connection derives two proofs and one frame
- * key per direction from it. A label binds each of these to its purpose, and the transcript (both
- * greetings, with their nonces, IDs and addresses) binds it to the connection. */
+ * A base key is derived from the cluster secret. From that key, each connection derives the proofs
+ * with which both sides show that they know the secret, and one frame key per direction. Each
+ * derivation includes a label for its purpose and both sides' handshake greetings (nonces, IDs and
+ * addresses), so its result is useless for any other purpose or connection. */
 #ifndef USHER_RAFTIO_TRANSPORT_CRYPTO_H
 #define USHER_RAFTIO_TRANSPORT_CRYPTO_H
 
@@ -48,9 +49,9 @@ enum frame_cipher_mode {
 /* Creates the cipher state for one direction of a connection. Returns NULL on failure. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode);
 void frame_cipher_free(struct frame_cipher *s);
-/* Seals the next frame: writes `text`, encrypted if required, and its MAC to `out` (len + MAC_BYTES
- * bytes, at most INT_MAX). `out` may be the same as `text`. `head` is authenticated but not
- * written. Returns false if libcrypto fails. */
+/* Encrypts and authenticates the next frame. Writes `text`, encrypted unless the mode is
+ * CIPHER_AUTH_ONLY, and its MAC to `out` (len + MAC_BYTES bytes, at most INT_MAX). `out` may be the
+ * same as `text`. `head` is authenticated but not written. Returns false if libcrypto fails. */
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out);
 /* Verifies the next frame, which consists of len bytes at `sealed` followed by the MAC, and returns

@@ -39,8 +39,9 @@ static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct
 
 /* ---- Identity ---- */
 
-/* Generates the connection's key pair and writes our nonce and identity to `out`. Returns the
- * length, or 0 on failure. */
+/* Generates the connection's key pair, and writes this node's greeting to `out`: the public key,
+ * which also serves as the nonce, followed by its IDs, versions and address. Returns the length, or
+ * 0 on failure. */
 static size_t put_identity(struct peer_conn *c, uint8_t *out)
 {
     const struct conn_shared *s = c->shared;
@@ -271,8 +272,8 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     struct error e;
     error_clear(&e);
     if (!crypto_equal(proof, body, PROOF_BYTES)) {
-        /* A real node with a different secret would have rejected our proof instead of sending a
-         * wrong one. */
+        /* This is a protocol violation and not just a wrong secret. An Usher node with a different
+         * secret would have rejected our proof, and never sent its own. */
         conn_fail(c, FAULT_PROTOCOL, ERR_NOAUTH, "its proof of the cluster secret is wrong");
         return;
     }

@@ -63,8 +63,8 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
     s->last = last;
     int rc = replay_segment(&o->replay, s, o->e);
     if (rc == 0 && s->end == 0) {
-        /* The segment's header is torn. The log continues from the previous, sealed segment, or it
-         * starts here if this is segment 1. */
+        /* The segment's header was only partly written, so the segment counts as empty. That is
+         * valid only if an earlier segment holds the log, or if this is segment 1 of a new log. */
         if (first && s->number != 1) {
             rc = journal_corrupt(o->e, path, 0, "the log's first segment is damaged");
         }
@@ -182,10 +182,10 @@ int load_segments(struct opening *o)
 
 /* ---- Preparing the writer ---- */
 
-/* Writes bytes [from, to) of o->rewrite_data, the segment's content as it was read, back to the
- * file f. It writes whole blocks (journal_segment.c explains why). The first block keeps its
- * existing leading bytes, and the last is padded with zeros. Nothing is written beyond `size`, the
- * final size of the file. */
+/* Writes the bytes [from, to) of a log segment back to its file `f`, taking them from the copy in
+ * o->rewrite_data. The write is extended to whole blocks (journal_segment.c explains why): it
+ * starts with the existing bytes before `from`, and ends with zeros after `to`. It never goes
+ * beyond `size`, the final size of the file. */
 static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, uint64_t to,
                         uint64_t size)
 {

@@ -147,6 +147,7 @@ static int check_no_data(struct opening *o)
     bool has_data = o->rec->snapshot_index != 0;
     char name[JOURNAL_NAME_BYTES];
     int rc = 0;
+    /* Check each log segment, and then the two vote files. */
     for (size_t i = 0; i < o->count + 2 && rc == 0 && !has_data; i++) {
         if (i < o->count) {
             (void)snprintf(name, sizeof name, "log-%016" PRIx64, o->numbers[i]);

@@ -111,9 +111,10 @@ static uint64_t find_durability_proof(const struct replay *r, const struct repla
     return 0;
 }
 
-/* Handles a segment that has no valid record at s->end (or no valid header, if that is 0). Returns
- * 0 if the rest is empty or a torn write, whose size goes into s->cut_bytes. Returns ERR_CORRUPT if
- * durable data is damaged. */
+/* Checks the rest of a log segment after its last valid record, which ends at s->end (0 if even the
+ * header is invalid). Returns 0 if the rest is all zeros or an incomplete (torn) write, and stores
+ * the size of that write in s->cut_bytes. Returns ERR_CORRUPT if data that had been synced is
+ * damaged. */
 static int check_tail(const struct replay *r, struct replay_segment *s, struct error *e)
 {
     const uint64_t bad = s->end;

@@ -42,12 +42,13 @@ struct journal_snapshot_writer {
     /* Indexes of the older snapshots that must not be deleted. This is the worker's copy of
      * journal.kept_snapshots. */
     uint64_t kept[JOURNAL_OLDER_SNAPSHOTS];
-    /* This field and the next ones, up to `job`, belong to the worker while a job runs. */
+    /* While a job runs, only the worker thread may use the fields from `file` to `discard`. */
     struct env_file *file;
     uint64_t at;
     struct snapshot_trailer written;
     struct snapshot_chunk *running;
-    /* `last`: this job finishes the file. `discard`: this job deletes the file. */
+    /* `last` is true if the running job completes the file, and `discard` is true if it deletes the
+     * file. */
     bool last, discard;
     struct background job;
     /* This field and the ones below it are used only on the event loop. */
@@ -350,6 +351,8 @@ void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, v
     writer_pump(w);
 }
 
+/* Protects the `count` snapshots in `ids` from deletion, in place of those from the previous
+ * call. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count)
 {
     for (size_t i = 0; i < JOURNAL_OLDER_SNAPSHOTS; i++) {

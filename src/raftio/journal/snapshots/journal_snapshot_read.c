@@ -163,6 +163,7 @@ int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
     return snapshot_open(j->env, j->dir, index, term, out, meta, bytes, e);
 }
 
+/* Verifies a snapshot file's header, metadata and trailer, but not its data blocks. */
 int snapshot_check(struct env *env, const char *dir, uint64_t index, uint64_t term, struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;
