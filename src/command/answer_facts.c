@@ -65,11 +65,11 @@ static const struct {
     [OFFER_POSSIBLE] = { "possible", "possible: " },
 };
 
-/* Returns the name of the JSON member that holds this kind of offer in a response. */
+/* Returns the name of the JSON member in which an error lists suggested seats of this kind. */
 const char *offer_field_name(enum offer_kind kind) { return offers[kind].field; }
 
-/* Returns the position just after the first occurrence of `form` in `hint`, or NULL. It must start
- * at a word boundary, so "impossible: " does not match "possible: ". */
+/* Returns the position just after the first occurrence of `prefix` in `hint`, or NULL. The match
+ * must start at a word boundary, so "possible: " is not found in "impossible: ". */
 static const char *find_form(struct span hint, const char *form)
 {
     size_t len = strlen(form);
@@ -82,8 +82,8 @@ static const char *find_form(struct span hint, const char *form)
     return NULL;
 }
 
-/* If `hint` suggests seats in the form for `kind`, such as "possible: G2", appends them to `fields`
- * as a JSON member and returns true. */
+/* If an error's `hint` suggests seats after the prefix for `kind`, as in "possible: G2", appends
+ * those seats to `fields` as a JSON array member and returns true. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint)
 {
     const char *p = find_form(hint, offers[kind].form);

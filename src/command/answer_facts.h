@@ -1,15 +1,17 @@
-/* Facts about a response, for the code that passes the response on to a client.
+/* Metadata ("facts") that accompanies a response inside the cluster, such as the ID and expiry time
+ * of the order that the response describes.
  *
- * The code that writes a response also records what others need to know about it, so nothing has to
- * search its JSON or its message. Facts are encoded as one string of bytes, which is cheap to keep
- * until a commit and to send to a follower. Clients never see them. */
+ * The code that writes a response also records its facts, so the servers that pass it on to a
+ * client never have to search its JSON or its message. Facts are encoded as one string of bytes,
+ * which is cheap to keep until a commit and to send to a follower. Clients never see them. */
 #ifndef USHER_COMMAND_ANSWER_FACTS_H
 #define USHER_COMMAND_ANSWER_FACTS_H
 
 #include "base/buf.h"
 
-/* Each fact is a tag byte and a value: a varint after an even tag, a byte string after an odd one.
- * Readers skip unknown tags. Nodes exchange these numbers, so they never change. */
+/* The tags of the metadata that accompanies a response. Each item is encoded as a tag byte followed
+ * by a value: a varint if the tag is even, and a byte string if it is odd. Readers skip unknown
+ * tags. Nodes exchange these numbers, so they never change. */
 enum answer_fact {
     FACT_INDEX_BYTES = 2,
     FACT_NEXT = 3,
@@ -28,7 +30,8 @@ enum answer_fact {
 
 enum fact_order_state { FACT_ORDER_OTHER, FACT_ORDER_HELD, FACT_ORDER_BOOKED };
 
-/* The decoded facts. A missing one is 0 or empty. Spans point into the encoded bytes. */
+/* The decoded metadata of a response. A missing value is 0 or empty. Spans point into the encoded
+ * bytes. */
 struct answer_facts {
     uint64_t index_bytes; /* The length of the `,"index":N}` at the end of the JSON. */
     struct span next; /* If the response is a partial list, the command line for the next page. */
@@ -42,12 +45,12 @@ struct answer_facts {
 
     struct span rule; /* the rule that rejected the request */
     uint64_t
-        /* The length of the members `free_nearby` and `possible`, which come first in an error's
-         * fields. */
+        /* The length of the suggested seats (`free_nearby` and `possible`) at the start of an
+         * error's JSON fields. */
         offer_bytes;
 
-    /* These members carry parts of struct answer from one node to another, because the frame format
-     * of older versions has no room for those parts. */
+    /* Parts of struct answer that are sent to another node here, because the frame format that
+     * older versions understand has no fields for them. */
     struct span fields, message;
     uint64_t index, reason;
 };
@@ -64,7 +67,8 @@ static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struc
     buf_put(facts, text.data, text.len);
 }
 
-/* Records that a JSON object of `json_len` bytes was written with `index` as its last member. */
+/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len`
+ * bytes. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 
 /* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are
@@ -76,8 +80,8 @@ struct answer_facts facts_read(struct span encoded);
  * "possible: G2". */
 enum offer_kind { OFFER_FREE_NEARBY, OFFER_POSSIBLE, OFFER_KINDS };
 const char *offer_field_name(enum offer_kind kind);
-/* If `hint` lists seats in the form for `kind`, such as "possible: G2", appends them to `fields` as
- * a JSON member and returns true. */
+/* If an error's `hint` suggests seats after the prefix for `kind`, as in "possible: G2", appends
+ * those seats to `fields` as a JSON array member and returns true. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint);
 
 #endif

@@ -117,6 +117,7 @@ static void free_guest(struct guest_def *guest)
     }
 }
 
+/* Releases one reference to the definition, and frees it with the last one. `def` may be NULL. */
 void command_def_free(struct command_def *def)
 {
     if (def == NULL) {
@@ -252,6 +253,7 @@ int command_def_check(const struct command_def *def, struct error *e)
 
 static int name_char(char c) { return c == '_' ? '-' : c; }
 
+/* Returns whether shop guests may set the argument `name`. '-' and '_' are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name)
 {
     for (char **allowed = guest->args; *allowed != NULL; allowed++) {
@@ -267,9 +269,9 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if the built-in commands that version `since` introduced had no `guest` declaration
- * at the time. A copy of such a command in a stored policy inherits the built-in command's current
- * declaration. */
+/* Returns true if version `since` of Usher predates `guest` declarations, which say what shop
+ * guests may do with a command. A stored policy may contain a copy of a built-in command from such
+ * a version. That copy inherits the current declaration of the built-in command. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
@@ -280,9 +282,9 @@ static bool is_named(const struct arg_def *arg, const char *name)
     return name != NULL && strcmp(arg->name, name) == 0;
 }
 
-/* Checks that a shop guest may make the call `c` with these arguments. It checks the parsed values
- * and not the names in the request, because leaving out a positional argument shifts the later ones
- * into other positions. */
+/* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
+ * customer ID, or "" to accept any. The check uses the parsed values, because omitting one
+ * positional argument would shift a value into an argument that guests may not set. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
     const struct guest_def *guest = c->def->guest;
@@ -313,8 +315,9 @@ static void put_upper(struct buf *out, const char *name, size_t len)
     }
 }
 
-/* Appends an argument's placeholder: its `meta`, its choices, a letter for its type, or its name in
- * upper case. */
+/* Appends the placeholder that stands for an argument's value in the usage line. That is the
+ * declared placeholder (`meta`), the list of choices, a letter for an option's type, or the
+ * argument's name in upper case (without a plural "s" if the argument repeats). */
 static void put_meta(struct buf *out, const struct arg_def *a)
 {
     if (a->meta != NULL) {
@@ -455,7 +458,8 @@ static void put_errors(struct buf *out, const struct command_def *def)
     buf_put_u8(out, '}');
 }
 
-/* Appends what clients need to know about the command's route in the shop, if it has one. */
+/* Appends the JSON member "guest", which describes how shop guests call the command over HTTP.
+ * Appends nothing if the command has no shop route. */
 static void put_guest(struct buf *out, const struct guest_def *guest)
 {
     if (guest == NULL || guest->route == NULL) {

@@ -52,12 +52,13 @@ enum command_read { READ_NONE /* The command writes. */, READ_LOCAL, READ_LINEAR
 
 struct arg_def {
     char *name, *help, *dflt; /* `help` and `dflt` may be NULL. */
-    char *meta;               /* The placeholder in the usage. If NULL, it is derived. */
-    int type;                 /* enum arg_type */
-    char **choices;           /* For ARG_ONE_OF, a NULL-terminated list. */
-    bool many;                /* The last positional argument, or an option, may repeat. */
-    bool pairs;               /* The seats are FROM TO pairs, so a seat may appear twice. */
-    bool or_text;             /* For ARG_JSON, also accept text that does not look like JSON. */
+    /* The value's placeholder in the usage line, or NULL for the default. */
+    char *meta;
+    int type;       /* enum arg_type */
+    char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
+    bool many;      /* The last positional argument, or an option, may repeat. */
+    bool pairs;     /* The seats are FROM TO pairs, so a seat may appear twice. */
+    bool or_text;   /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
     bool completes; /* The argument has its own `complete` function. */
     bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
@@ -67,13 +68,14 @@ struct arg_def {
  * identified by their names, lists are NULL-terminated, and every pointer except `args` may be
  * NULL. */
 struct guest_def {
-    char *route;       /* The path after /shop/, or NULL if only a fixed route runs the command. */
+    /* The URL path after /shop/, or NULL if the command has no route of its own. */
+    char *route;
     char **args;       /* The arguments that a guest may pass. */
     char *customer;    /* The argument that receives the guest's customer ID. */
     char *order;       /* The argument that must be the guest's own order. */
     char *contact;     /* The argument that receives the guest's validated contact details. */
     int access;        /* The access level that the guest has for this command. */
-    bool held;         /* The guest's order must be a hold. */
+    bool held;         /* The guest's order must still be an unconfirmed hold. */
     bool reserves;     /* The requested seats count toward the limits for the guest's IP address. */
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
@@ -98,14 +100,16 @@ struct command_def {
     struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
     struct guest_def *guest; /* NULL if guests may not call the command. */
-    unsigned refs;           /* The number of references in addition to the owner's. */
+    /* The number of extra references. It is 0 if there is only one owner. */
+    unsigned refs;
 };
 /* Drops one reference. After the last one, frees the definition and everything in it with
  * mem_free(). `def` may be NULL. */
 void command_def_free(struct command_def *def);
 /* Validates a definition. Returns 0 or ERR_BADARG. registry_add() calls this. */
 int command_def_check(const struct command_def *def, struct error *e);
-/* Returns whether `name` is one of the common options, which a definition may not use. */
+/* Returns whether `name` is an option that all commands share, such as --request. A command may not
+ * define an option with such a name. */
 bool command_option_reserved(struct span name);
 
 /* The registry maps names and aliases to definitions. A definition replaces an earlier one with the
@@ -156,9 +160,10 @@ struct call_value {
     /* The value as text. For a flag it is "true", and for a choice it is spelled as in the
      * definition. */
     struct span text;
-    /* An int, money, a duration in ms, or a bool. For a time, use call_time_ms(). */
+    /* The value of an integer, an amount of money, a duration (in ms) or a boolean. To read a point
+     * in time, use call_time_ms(). */
     int64_t number;
-    bool plain; /* The seat is a bare label, so it needs no seat_word_parse(). */
+    bool plain; /* The value is a simple seat label such as A1, which needs no parsing. */
     bool given; /* False if this is the default value. */
 };
 /* Returns a time argument in ms since 1970. A duration such as "2h" counts back from `now_ms`. */
@@ -172,15 +177,18 @@ static inline int64_t call_time_ms(const struct call_value *v, uint64_t now_ms)
 }
 struct call {
     const struct command_def *def;
-    /* In the order of the definition. A repeated argument has several values. */
+    /* The argument values, in the order of the command's definition. A repeated argument has
+     * several values. */
     struct call_value *values;
     size_t values_count;
     struct span request; /* The value of --request. It may be empty. */
     bool dry_run;
-    bool shadowed; /* `def` is a built-in command whose plain name belongs to another command. */
+    /* The request used usher:NAME to call a built-in command that another command hides. */
+    bool shadowed;
     uint64_t min_index; /* The value of --min-index, or 0. */
     int read;           /* enum command_read, after applying --local or --linearizable */
-    bool any_age;       /* --local was given, so the read does not wait for the session's writes. */
+    /* --local was given, so the read may miss this client's own recent writes. */
+    bool any_age;
     struct buf arena;
     /* The encoded arguments: a varint count, then each argument with its length. The first is the
      * command's canonical name, and --request is left out. `values` point into this buffer. */
@@ -204,9 +212,9 @@ const struct call_value *call_value(const struct call *c, const char *name);
 
 /* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
-/* Returns true if a built-in command that was introduced in version `since` was first released
- * without a `guest` declaration. A stored policy may contain a copy of such a command, and that
- * copy inherits the built-in command's current declaration. */
+/* Returns true if version `since` of Usher predates `guest` declarations, which say what shop
+ * guests may do with a command. A stored policy may contain a copy of a built-in command from such
+ * a version. That copy inherits the current declaration of the built-in command. */
 bool guest_declaration_is_inherited(const char *since);
 /* Checks a guest's call against the command's `guest` declaration, except for the ownership of the
  * order. `customer` is the guest's customer ID, or "" to accept any. Returns ERR_NOPERM if guests
@@ -221,7 +229,7 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e);
  * followed by =TYPE, or a JSON object with "seat", "event", "type", "count" and "data". The spans
  * point into the parsed text, or into `scratch` if a JSON string has escapes. */
 struct seat_word {
-    struct span event; /* Empty for the command's own event. */
+    struct span event; /* The seat's event, or empty for the event that the command names. */
     struct span label;
     struct span to;   /* The end of a range, or empty. */
     uint32_t count;   /* 0 if no count was given. */

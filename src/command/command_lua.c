@@ -167,7 +167,7 @@ static struct arg_def *new_arg(lua_State *L, struct command_def *def)
 static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
 {
     int type = lua_rawgeti(L, t, at);
-    if (type == LUA_TTABLE) { /* { "kind", { "a", "b" } } */
+    if (type == LUA_TTABLE) { /* A list of choices, as in { "size", { "small", "large" } }. */
         arg->type = ARG_ONE_OF;
         text_list(L, lua_gettop(L), &arg->choices, "choices");
     } else if (type == LUA_TSTRING) {
@@ -342,8 +342,8 @@ static void check_guest(lua_State *L, const struct command_def *def)
     }
 }
 
-/* Raises an error unless the value on top of the stack is nil, a string, or a table from language
- * codes to strings. [-1, +0] */
+/* Pops a text of a shop form from the Lua stack. Raises an error unless it is nil, a string, or a
+ * table that maps language codes to strings. */
 static void check_label(lua_State *L, const char *name)
 {
     int label = lua_gettop(L);
@@ -363,7 +363,8 @@ static void check_label(lua_State *L, const char *name)
     lua_settop(L, label - 1);
 }
 
-/* Validates the texts of the form at index `form`. */
+/* Validates the title, button and other texts of a command's shop form, and the labels of its
+ * fields. `form` is the stack index of the `guest.form` table. */
 static void check_form_texts(lua_State *L, int form, const struct guest_def *guest)
 {
     static const char *const texts[] = { "title", "text", "button", "done" };
@@ -433,9 +434,10 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
     lua_pop(L, 1);
 }
 
-/* Reads the `guest` declaration at index `t`. If a policy's copy of a built-in command has
- * inherited the declaration, it is not checked against the copy's arguments, because a stored
- * policy must always load. */
+/* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
+ * command. A table marked `inherited` was taken over from a built-in command by a policy's copy of
+ * that command. It is not checked against the copy's arguments, because a stored policy must always
+ * load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",          "customer",  "order", "contact",
@@ -567,7 +569,8 @@ static void read_errors(lua_State *L, struct command_def *def)
     }
 }
 
-/* Reads the keys that help, OpenAPI and the manual are generated from. */
+/* Reads the documentation fields of the command table at stack index 1. Help, OpenAPI and the
+ * manual are generated from them. */
 static void read_reference(lua_State *L, struct command_def *def)
 {
     def->since = text_member(L, 1, "since");
@@ -642,6 +645,8 @@ static int read_protected(lua_State *L)
     return 0;
 }
 
+/* Converts the Lua command table at stack index `index` into a validated definition. Errors are
+ * returned, never raised. */
 int command_def_from_lua(lua_State *L, int index, int kind, struct command_def **out,
                          struct error *e)
 {

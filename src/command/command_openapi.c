@@ -25,6 +25,8 @@ static void put_error_codes(struct buf *out)
     buf_put_u8(out, ']');
 }
 
+/* Appends the JSON from which command_openapi_build() generates the OpenAPI document. `streams`
+ * selects OpenAPI 3.2 instead of 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input)
 {

@@ -35,9 +35,10 @@ struct parse {
     size_t argc, at;
     struct call_value *options; /* In the order of arrival. */
     size_t options_count, values_cap;
-    const struct arg_def *positional; /* The next positional argument, or the repeating one. */
-    const struct arg_def *end;        /* Just past the last argument definition. */
-    size_t words;                     /* The number of arguments copied to call->argv. */
+    /* The definition that the next positional value belongs to. */
+    const struct arg_def *positional;
+    const struct arg_def *end; /* Just past the last argument definition. */
+    size_t words;              /* The number of arguments copied to call->argv. */
     bool seen_request, seen_min_index;
     struct error *e;
 };
@@ -72,8 +73,9 @@ static struct span put_word(struct parse *p, struct span word)
     return span_make(at, word.len);
 }
 
-/* Writes the argument count at the start of argv. The count is known only at the end, because
- * --request is left out, so two bytes are reserved for a padded varint. */
+/* Writes the number of arguments into the first two bytes of the encoded arguments. The number is a
+ * varint that is always padded to two bytes, because its space is reserved before the arguments are
+ * counted. */
 static void put_count(struct parse *p)
 {
     uint8_t *at = p->call->argv.data;
@@ -183,6 +185,7 @@ static int no_value(struct parse *p, struct span name, struct span inlined)
     return add_usage(p, ERR_BADARG);
 }
 
+/* Returns whether `word` is the option `--request` or `--request=ID`. */
 bool command_names_request(struct span word)
 {
     static const char name[] = "--request";
@@ -207,7 +210,7 @@ static int request_option(struct parse *p, struct span inlined)
         return add_usage(p, ERR_BADARG);
     }
     p->seen_request = true;
-    p->call->request = value; /* call_parse() copies it at the end. */
+    p->call->request = value; /* call_parse() copies the ID into the call's buffer later. */
     return 0;
 }
 
@@ -389,6 +392,8 @@ static int finish_values(struct parse *p)
     return 0;
 }
 
+/* Returns a hash of the command name and the given values. It tells a retry apart from a different
+ * request with the same request ID. */
 uint64_t call_digest(const struct call *c)
 {
     uint64_t d = hash64(c->def->name, strlen(c->def->name));
@@ -435,6 +440,7 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
                          REQUEST_ARGS_MAX);
     }
     for (size_t i = 0; i < argc; i++) {
+        /* The length prefix of an argument is a varint of at most 10 bytes. */
         *bytes += argv[i].len + 10;
         if (argv[i].len > REQUEST_BYTES_MAX || *bytes > REQUEST_BYTES_MAX + 10 * argc) {
             return error_set(e, ERR_TOOBIG, "the request is over %d bytes", REQUEST_BYTES_MAX);
@@ -490,6 +496,8 @@ static void call_clear(struct call *c)
     *c = (struct call){ .arena = arena, .argv = argv };
 }
 
+/* Parses a request into `out`: looks up the command argv[0], and validates the other arguments
+ * against its definition. */
 int call_parse(const struct registry *r, size_t argc, const struct span *argv, struct call *out,
                struct error *e)
 {
@@ -521,7 +529,7 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
         return rc;
     }
     put_count(&p);
-    if (p.seen_request) { /* Store the request ID after the last argument, outside argv.len. */
+    if (p.seen_request) { /* Copy the request ID into the unused space of the argv buffer. */
         char *at = (char *)out->argv.data + out->argv.len;
         ASSERT(out->argv.cap - out->argv.len >= out->request.len);
         memcpy(at, out->request.data, out->request.len);

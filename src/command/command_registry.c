@@ -23,19 +23,22 @@ struct registry_slot {
     const struct command_def *def; /* NULL if the slot is empty. */
 };
 
-/* The priority of a definition when several have the same name. The one with the lowest rank is
- * visible, and the others are hidden. */
+/* The priority of a command when several have the same name. The first rank listed wins: that
+ * command is visible, and the others are hidden. */
 enum rank {
-    RANK_OWNER,  /* A user's command, or a built-in command of the first release. */
-    RANK_YIELDS, /* A built-in command from before plugins existed, or a user's copy of one. */
+    RANK_OWNER, /* A user-defined command, or a built-in command from version 0.1.0. */
+    /* A built-in command from version 0.2.0, or a policy's copy of a built-in command newer than
+     * 0.1.0. */
+    RANK_YIELDS,
     RANK_PLUGIN,
-    RANK_NEWEST, /* Any later built-in command. */
+    RANK_NEWEST, /* A built-in command from version 0.3.0 or later. */
     RANKS_COUNT
 };
 
 struct registered {
     struct command_def *def;
-    /* The built-in definition that `def` has replaced, if usher:NAME must still reach it. */
+    /* The built-in command that `def` has replaced, or NULL. It is kept because clients can still
+     * call it as usher:NAME. */
     struct command_def *replaced;
     enum rank rank;
     bool hidden;
@@ -105,16 +108,17 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     return NULL;
 }
 
-/* Returns whether `def` is a built-in command whose name a user's command may have taken. */
+/* Returns whether `def` is a built-in command that was added after the first release. Users may
+ * already have a command of their own with that name. */
 static bool is_later_builtin(const struct command_def *def)
 {
     return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
 }
 
-/* Returns the command that usher:NAME calls, or NULL. For a built-in command that was added after
- * the first release, that is the original, even if a user's command has the same name. For a
- * command of the first release, it is the user's replacement if there is one, because such a
- * replacement is deliberate. */
+/* Returns the command that runs when a client calls usher:NAME, or NULL if no built-in command has
+ * that name. Normally this is the built-in command, even if a user's command has the same name. The
+ * exception is a command of the first release that the user has replaced: that override is
+ * deliberate, so it is returned. */
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -138,8 +142,9 @@ const struct command_def *registry_find(const struct registry *r, struct span na
     return def;
 }
 
-/* Returns the position of the definition that `def` replaces, or r->count. Commands of plugins
- * neither replace others nor are replaced. */
+/* Returns the index in r->defs of the command that `def` replaces, which has the same name and
+ * kind. Returns r->count if there is none. A plugin's command never replaces another command, and
+ * is never replaced. */
 static size_t position_replaced_by(const struct registry *r, const struct command_def *def)
 {
     for (size_t at = 0; def->plugin == NULL && at < r->count; at++) {
@@ -151,8 +156,8 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
-/* Returns the command with this name if it is a user's command or a built-in one from the first
- * release, which no other command can hide. Otherwise returns NULL. */
+/* Returns the command with this name if no other command can hide it. That applies to user-defined
+ * commands and to the built-in commands of the first release. Otherwise returns NULL. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -275,9 +280,11 @@ static int check_names(const struct registry *r, const struct command_def *def, 
 }
 
 /* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
- * command that `def` replaces, or NULL. If a policy contains a copy of a built-in command that was
- * added after the first release, the copy has no `since` and gets the lower priority RANK_YIELDS. A
- * copy that declares aliases counts as the user's own command. */
+ * command that `def` replaces, or NULL.
+ *
+ * A stored policy may contain copies of built-in commands. A definition counts as such a copy if it
+ * replaces a command and has neither `since` nor aliases. A copy gets RANK_YIELDS, unless the
+ * replaced command has RANK_OWNER. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
@@ -291,11 +298,13 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
-/* Gives `def` the staff role of the built-in command that it replaces, unless `def` declares its
- * own role or a different access level. Two kinds of command inherit nothing. One is a command
- * without `since` whose name matches a built-in command from 0.3.0 or later, because the two may be
- * unrelated. The other is an admin command, because an older copy lacks the checks that restrict
- * staff roles. */
+/* Copies the staff role from the built-in command to `def`, which replaces it. The role is not
+ * copied in these cases:
+ * - `def` belongs to a plugin, or declares its own role or a different access level.
+ * - `def` has no `since`, and the built-in command is from 0.3.0 or later. They may share the name
+ *   by coincidence.
+ * - The command needs admin access. A copy from an older version lacks the checks that restrict
+ *   what staff may do with it. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
     bool related = def->since != NULL || guest_declaration_is_inherited(built_in->since);
@@ -305,10 +314,10 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
     }
 }
 
-/* Prepares `entry` to replace the registered command `old`. The old definition is kept in
- * entry->replaced if it is the built-in one, and is freed otherwise. A replacement without a
- * response type inherits that of `old`, so that the OpenAPI document stays typed when a policy
- * holds copies of built-in commands. Returns false, with nothing changed, if memory runs out. */
+/* Prepares `entry` to replace the registered command `old`. If `old` is a built-in command, it is
+ * kept in entry->replaced, and otherwise it is freed. If the new command declares no response type,
+ * it inherits the old one, so that the OpenAPI document still describes the response. Returns
+ * false, with nothing changed, if memory runs out. */
 static bool take_over(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;

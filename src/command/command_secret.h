@@ -1,4 +1,5 @@
-/* Finds the secrets in a request, which `monitor`, `log` and rehearsals show as ***. */
+/* Finds the secrets in a request. The commands `monitor` and `log`, and test runs of a policy, show
+ * them as ***. */
 #ifndef USHER_COMMAND_SECRET_H
 #define USHER_COMMAND_SECRET_H
 

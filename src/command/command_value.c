@@ -125,8 +125,9 @@ static int parse_plain_word(struct span text, struct seat_word *out, struct erro
 
 /* ---- Seats as JSON ------------------------------------------------------- */
 
-/* Reads a string field of a seat object. An escaped string is copied to `scratch`, which the caller
- * has reserved in full so that earlier spans do not move. */
+/* Reads a string field of a JSON seat object into `out`. If the string contains escapes, its
+ * decoded text is appended to `scratch`. The caller must have reserved enough space there, so that
+ * earlier strings do not move. */
 static int json_member(struct json_scan *s, enum json_token token, struct buf *scratch,
                        struct span *out, struct error *e)
 {
@@ -232,6 +233,7 @@ static int check_seat(struct call_value *v, struct error *e)
     if (text_is_label(v->text)) {
         struct span s = v->text;
         size_t at;
+        /* With fewer than two dots, it cannot be a range such as A1..A8. */
         v->plain = !find_byte(s, '.', &at) || !find_byte(tail_from(s, at + 1), '.', &at);
         if (v->plain) {
             return 0;
@@ -309,7 +311,8 @@ static int check_choice(const struct arg_def *def, struct call_value *v, struct 
 
 static bool is_one_of(char c, const char *set) { return c != 0 && strchr(set, c) != NULL; }
 
-/* Returns whether `text` is valid UTF-8 that does not start like JSON or like a file reference. */
+/* Returns whether `text` is valid UTF-8 that starts neither like JSON ('{' or '[') nor like a file
+ * reference ('@'). */
 static bool is_plain(struct span text)
 {
     size_t i = 0;
@@ -364,6 +367,8 @@ static bool read_integer(struct span s, int64_t *n)
     return text_int64(fraction ? span_make(s.data, end - 1) : s, n);
 }
 
+/* Validates the text in `v` against the argument's type, and stores its numeric value if it has
+ * one. */
 int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
 {
     uint64_t ms;

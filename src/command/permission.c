@@ -3,6 +3,7 @@
 
 #include "base/released_texts.h"
 
+/* Returns the lowest staff role that may run the command, or STAFF_NONE if no role may. */
 int command_staff_role(const struct command_def *def)
 {
     if (def->access == ACCESS_PUBLIC) {
@@ -14,11 +15,14 @@ int command_staff_role(const struct command_def *def)
     if (def->access == ACCESS_CLIENT) {
         return STAFF_CASHIER;
     }
-    /* Node commands for operators inspect and control the cluster, unless they declare a role. */
+    /* By default, managers may run the operators' transaction commands. They may not run the
+     * operators' node commands, which inspect and control the cluster. */
     return def->access == ACCESS_OPERATOR && def->kind == COMMAND_TRANSACTION ? STAFF_MANAGER
                                                                               : STAFF_NONE;
 }
 
+/* Returns whether the user has at least the access level `access`, or at least the staff role
+ * `staff_role` if one is given. */
 bool user_meets(const struct policy_user *user, int access, int staff_role)
 {
     return user->access >= access || (staff_role != STAFF_UNSET && user->staff_role >= staff_role);
@@ -55,6 +59,8 @@ int user_check_command(const struct policy_user *user, const struct command_def 
     return e->code;
 }
 
+/* Returns the access level that decides which data the user may see. For a staff user, it is the
+ * level that is closest to their role. */
 int user_nearest_level(const struct policy_user *user)
 {
     if (user->staff_role == STAFF_UNSET) {

@@ -1,8 +1,8 @@
 /* Decides whether a user may run a command or use a route.
  *
- * A user has either an access level or a staff role. The `access` of a user with a role is
- * ACCESS_PUBLIC, so any check that does not know roles grants nothing. That includes the checks of
- * a leader of an older version. */
+ * A user has either an access level or a staff role. A user with a staff role has the lowest access
+ * level, ACCESS_PUBLIC. Code that checks only access levels, such as a leader that runs an older
+ * version, therefore grants that user nothing extra. */
 #ifndef USHER_COMMAND_PERMISSION_H
 #define USHER_COMMAND_PERMISSION_H
 

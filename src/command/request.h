@@ -17,10 +17,11 @@ struct policy_user {
     struct span name;         /* Empty if the client has not authenticated. */
     int access;               /* An enum access_level. */
     const char *const *roles; /* A NULL-terminated list. It may be NULL. */
-    /* The customer ID of a guest of the shop, or NULL for any other user. It is "" if the guest is
-     * not known, as in a rehearsal. */
+    /* The customer ID of a guest of the shop, or NULL for any other user. It is "" for a guest
+     * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
-    /* An enum staff_role below STAFF_NONE. If it is set, `access` is ACCESS_PUBLIC. */
+    /* The user's enum staff_role, which is never STAFF_NONE. A user with a staff role has `access`
+     * ACCESS_PUBLIC. */
     int staff_role;
 };
 /* The user name under which all guests' requests are logged. */
@@ -36,11 +37,11 @@ struct answer {
     /* Extra JSON members of an error, such as `"rule":"x","seat":"A1"`. May be empty. */
     struct span fields;
     struct span json; /* The result as JSON, if `code` is 0. */
-    /* On success, the log index of the state that the response shows. A read with this --min-index
-     * sees that state or a newer one. It is 0 if unknown, as for node commands and for lists from a
-     * leader of an older version. */
+    /* On success, the log index of the state that the response shows. A read that passes it as
+     * --min-index sees that state or a newer one. It is 0 if unknown: for node commands, and for
+     * lists from a leader that runs an older version. */
     uint64_t index;
-    struct span facts; /* Encoded details for facts_read(). May be empty. */
+    struct span facts; /* Metadata that facts_read() decodes. May be empty. */
 };
 
 /* Receives the response to a request. It is called exactly once, on the event loop, and possibly
@@ -57,9 +58,10 @@ struct request {
     request_cb cb;
     void *arg;
     uint64_t client; /* The ID of the connection or task, for monitoring and cancellation. */
-    /* Points to the highest log index that the request's session has seen in a response, and must
-     * stay valid until `cb` is called. The service updates the index, and never serves the session
-     * a local read from an older state. If the pointer is NULL, a local read may use any state. */
+    /* Points to the highest log index that this client has seen in any response. The service
+     * updates that index, and uses it so that a later local read never returns an older state. The
+     * pointer must stay valid until `cb` is called. If it is NULL, a local read may use any
+     * state. */
     uint64_t *seen_index;
     /* output() receives what a node command prints while it runs. `kind` is "out", "progress",
      * "live", "change" or "columns". If `output` is set, a node command has no deadline. If it is
