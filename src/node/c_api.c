@@ -58,7 +58,7 @@ struct usher_node {
     enum usher_mode mode;
     struct hook_listener *listeners;
     struct node *node;
-    uint64_t seen_index; /* All calls on this handle form one session (see request.h). */
+    uint64_t seen_index; /* Highest log index seen, so that reads include this handle's writes. */
     uv_async_t wake;
     pthread_t thread;
     pthread_mutex_t lock;

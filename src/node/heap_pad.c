@@ -20,11 +20,11 @@
 /* Bytes prefaulted per madvise() call. It is small because the event loop cannot map memory during
  * the call, and it is a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
-/* Pause between two steps: short enough to stay ahead of the event loop, and long enough not to
- * occupy a core. */
+/* Pause between two madvise() calls that prefault heap pages. It is short enough to stay ahead of
+ * the event loop's allocations, and long enough not to occupy a core. */
 #define STEP_US     700
-/* The heap size is polled every QUICK_US for QUICK_POLLS polls after it has grown, and every
- * SLOW_US otherwise. */
+/* After the heap has grown, its size is checked QUICK_POLLS times at intervals of QUICK_US
+ * microseconds. Otherwise it is checked every SLOW_US microseconds. */
 #define QUICK_US    10000
 #define QUICK_POLLS 200
 #define SLOW_US     250000
@@ -33,6 +33,7 @@
  * already uses them. It stops early if the heap has shrunk, or on Linux before 5.14. */
 static void prefault_pages(char *from, const char *to)
 {
+    /* Start at the next multiple of STEP_BYTES. */
     char *at = from + (-(uintptr_t)from & (STEP_BYTES - 1));
     while (to - at >= STEP_BYTES && madvise(at, STEP_BYTES, MADV_POPULATE_WRITE) == 0) {
         at += STEP_BYTES;
@@ -57,6 +58,8 @@ static void *watch_heap(void *first_end)
     return NULL;
 }
 
+/* Makes malloc() grow the heap in large steps, and starts the thread that prefaults the new
+ * pages. */
 void heap_pad_start(void)
 {
     (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);

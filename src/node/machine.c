@@ -17,6 +17,7 @@
 
 #define READ_BYTES (1024 * 1024)
 
+/* Stores the profile's hash, and computes the hash of the running executable. */
 void machine_init(struct machine *m, uint64_t profile_hash)
 {
     FILE *in = fopen("/proc/self/exe", "re");

@@ -35,8 +35,8 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
 
-/* Time limits for the whole shutdown, and for outstanding responses after the leadership
- * transfer. */
+/* STOP_MS limits the whole shutdown. DRAIN_MS limits how long the node waits for outstanding
+ * responses to clients after it has transferred leadership. */
 #define STOP_MS  4500
 #define DRAIN_MS 1500
 
@@ -242,7 +242,8 @@ static const struct service_events node_events = { .role = on_role, .fatal = on_
 
 /* ---- Script hooks ---------------------------------------------------------------------------- */
 
-/* The script module may not depend on the service, so these callbacks connect the two. */
+/* These callbacks pass the service's events to the scripts' hooks, because the script module may
+ * not depend on the service module. */
 
 static void fire_role_hook(void *arg, int role, const char *leader, uint64_t term)
 {
@@ -458,7 +459,8 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     }
 }
 
-/* Keeps the followers hearing from this node while a slow policy blocks the event loop. */
+/* Tells the followers that this leader is still alive while a slow policy blocks the event loop, so
+ * that they start no election. */
 static void on_policy_busy(void *arg)
 {
     const struct node *n = arg;
@@ -518,7 +520,7 @@ static void close_handle(uv_handle_t *handle, void *arg)
     }
 }
 
-/* Records that the listener has closed. */
+/* Clears the node's pointer to the listener, which has closed after a failed start. */
 static void note_closed(void *arg)
 {
     struct node *n = arg;
@@ -556,7 +558,7 @@ static void finish_jobs(struct node *n)
 static void node_free(struct node *n, bool clean)
 {
     if (!clean) {
-        /* Background work may still use the memory, and the process is about to exit anyway. */
+        /* Leak the node, because background jobs may still use its memory. */
         return;
     }
     outgoing_free(n->outgoing);

@@ -91,6 +91,8 @@ static char **peer_http_addresses(const struct config *config, const char *addre
     return all;
 }
 
+/* Computes this node's HTTP address, those of its peers, and the host names that it accepts. Nodes
+ * on the same host use consecutive ports. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e)
 {

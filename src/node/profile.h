@@ -19,8 +19,9 @@ int profile_check(const struct config *config, struct error *e);
 /* The addresses at which a node and its peers serve HTTP. */
 struct profile_web {
     char address[ADDRESS_BYTES_MAX + 8]; /* This node's address, or "" if HTTP is off. */
-    char **names;                        /* Accepted Host names; NULL-terminated. */
-    char **others;                       /* The peers' "host:port"; NULL-terminated. */
+    /* Names accepted in the HTTP Host header; NULL-terminated. */
+    char **names;
+    char **others; /* The peers' "host:port"; NULL-terminated. */
 };
 /* Computes the HTTP addresses for the node at `address`. Nodes on the same machine share the
  * profile's `web.listen`, so the second one uses the next port, and so on. Call profile_web_free()
