@@ -105,7 +105,8 @@ static int run_local(int argc, char **argv)
                                                : plugin_main(NULL, argc - 1, argv + 1);
 }
 
-/* Like run_local(), but a command of the cluster with the same name takes precedence. */
+/* Sends the command to the cluster if the cluster defines a command with that name. Otherwise runs
+ * the built-in command of that name on this machine. */
 static int run_own_or_local(const struct console_options *co, int argc, char **argv)
 {
     return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv) : run_local(argc, argv);
@@ -135,7 +136,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     }
     const char *profile = o->profile;
     if (profile == NULL && explicit_addresses(o) == NULL) {
-        profile = "default"; /* With explicit addresses, the node reports its profile. */
+        profile = "default"; /* With explicit addresses, the console shows the node's profile. */
     }
     const struct console_options co = {
         .addresses = (const char *const *)addresses,
@@ -235,7 +236,8 @@ static int manual_program(void)
 
 static bool is_address(const char *text) { return strchr(text, ':') != NULL; }
 
-/* Calls client_program() with `word` in front of the remaining arguments. */
+/* Runs the client subcommand `run` with the command name `word` as its first argument, followed by
+ * the remaining arguments. Returns the exit status. */
 static int command_program(struct program_options *o, client_main run, const char *word)
 {
     char **words = mem_must_alloc(((size_t)o->argc + 2) * sizeof *words);
@@ -369,7 +371,8 @@ static int choose_program(int argc, char **argv)
         return complete_program(argv[2]);
     }
     if (strcmp(word, "demo") == 0) {
-        output_optional(); /* The demo must survive an output error to stop its nodes. */
+        /* A failed write to stdout must not keep the demo from stopping its nodes. */
+        output_optional();
         return demo_main(argc - 2, argv + 2);
     }
     int before = options_move_after_command(argc, argv);
