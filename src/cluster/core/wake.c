@@ -13,9 +13,9 @@
 void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status)
 {
     struct core_state *state = c->core_state;
-    struct deferred_callback *l = mem_must_alloc(sizeof *l);
-    *l = (struct deferred_callback){ NULL, cb, arg, status };
-    QUEUE_PUSH(&state->deferred, l, next);
+    struct deferred_callback *deferred = mem_must_alloc(sizeof *deferred);
+    *deferred = (struct deferred_callback){ NULL, cb, arg, status };
+    QUEUE_PUSH(&state->deferred, deferred, next);
     c->run_again = true;
     cluster_schedule(c);
 }
@@ -24,12 +24,12 @@ void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, in
 static void run_deferred_callbacks(struct cluster *c)
 {
     struct core_state *state = c->core_state;
-    for (struct deferred_callback *l; (l = state->deferred.first) != NULL;) {
+    for (struct deferred_callback *deferred; (deferred = state->deferred.first) != NULL;) {
         QUEUE_POP(&state->deferred, next);
-        if (l->cb != NULL) {
-            l->cb(l->arg, l->status);
+        if (deferred->cb != NULL) {
+            deferred->cb(deferred->arg, deferred->status);
         }
-        mem_free(l);
+        mem_free(deferred);
         c->run_again = true;
     }
 }

@@ -84,23 +84,24 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
  * its old log. */
 static int load_log(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
-    uint64_t last = rec->first_index + rec->entries_count - 1, at = rec->snapshot_index;
-    bool covers = rec->entries_count > 0 && rec->first_index <= at + 1 && last >= at;
-    if (covers && at >= rec->first_index &&
-        rec->entries[at - rec->first_index].term != rec->snapshot_term) {
-        covers = false;
+    uint64_t last = rec->first_index + rec->entries_count - 1, snapshot_index = rec->snapshot_index;
+    bool usable =
+        rec->entries_count > 0 && rec->first_index <= snapshot_index + 1 && last >= snapshot_index;
+    if (usable && snapshot_index >= rec->first_index &&
+        rec->entries[snapshot_index - rec->first_index].term != rec->snapshot_term) {
+        usable = false;
     }
-    if (rec->entries_count > 0 && rec->first_index > at + 1) {
+    if (rec->entries_count > 0 && rec->first_index > snapshot_index + 1) {
         return error_set(e, ERR_CORRUPT,
                          "the log begins at entry %llu but the newest snapshot "
                          "ends at %llu: entries are missing",
-                         (unsigned long long)rec->first_index, (unsigned long long)at);
+                         (unsigned long long)rec->first_index, (unsigned long long)snapshot_index);
     }
-    if (at != 0) {
-        log_cache_restart(&c->log, at, rec->snapshot_term);
+    if (snapshot_index != 0) {
+        log_cache_restart(&c->log, snapshot_index, rec->snapshot_term);
     }
-    c->commit = c->applied = at;
-    if (!covers) {
+    c->commit = c->applied = snapshot_index;
+    if (!usable) {
         return 0;
     }
     log_cache_begin(&c->log, rec->first_index);
@@ -123,7 +124,7 @@ static int load_log(struct cluster *c, const struct journal_recovery *rec, struc
         struct log_entry entry = { j->term, data, j->len, payload_of_buf(&b), j->type };
         log_cache_append(&c->log, &entry);
     }
-    if (at == 0 && rec->entries[0].type != RAFT_CHANGE) {
+    if (snapshot_index == 0 && rec->entries[0].type != RAFT_CHANGE) {
         return error_set(e, ERR_CORRUPT, "the first entry of the log is not a configuration");
     }
     return 0;

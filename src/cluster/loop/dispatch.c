@@ -142,7 +142,7 @@ static unsigned count_strangers(const struct cluster *c)
 /* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *other to true if
  * the sender's node ID differs from the one that the local configuration has for its address. */
 static struct cluster_peer *find_sender(struct cluster *c, const struct transport_peer *from,
-                                        bool *other)
+                                        bool *id_differs)
 {
     struct cluster_peer *p = peer_find(c, from->address);
     if (p == NULL) {
@@ -159,8 +159,8 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
          * this node's outdated configuration, and it may need this node's vote. */
         transport_connect(c->transport, p->address);
     }
-    *other = p->member && p->node_id != from->node_id;
-    if (*other) {
+    *id_differs = p->member && p->node_id != from->node_id;
+    if (*id_differs) {
         /* Accept the sender only if it has this cluster's ID. Otherwise it is a node with an erased
          * disk at a member's address, which on_admit() reports. */
         return has_cluster(c) && from->cluster_id == c->identity.cluster_id ? p : NULL;
@@ -175,13 +175,13 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
                      const uint8_t *data, size_t len)
 {
     struct cluster *c = arg;
-    bool other = false;
-    struct cluster_peer *p = is_halted(c) ? NULL : find_sender(c, from, &other);
+    bool id_differs = false;
+    struct cluster_peer *p = is_halted(c) ? NULL : find_sender(c, from, &id_differs);
     bool same_cluster = has_cluster(c) && from->cluster_id == c->identity.cluster_id;
     if (p == NULL) {
         return;
     }
-    if (same_cluster && (other || !p->member)) {
+    if (same_cluster && (id_differs || !p->member)) {
         removed_notify(c, p, from->node_id);
     }
     switch (ch) {
@@ -189,7 +189,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     case CHANNEL_CLUSTER:
         /* The kinds up to WIRE_CLOCK are used for bootstrapping, so any peer may send them. */
         if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
-            (!other || frame_is_for_lagging_node(data[0]))) {
+            (!id_differs || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);
         }
         break;

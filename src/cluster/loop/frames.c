@@ -64,8 +64,8 @@ static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const str
 
 /* Decodes a frame whose fields are not all 64-bit numbers, and calls its handler. Returns false if
  * the frame is unknown or cannot be decoded. */
-static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t kind,
-                           struct reader *r)
+static bool deliver_structured(struct cluster *c, struct cluster_peer *p, uint8_t kind,
+                               struct reader *r)
 {
     struct wire_hello hello;
     struct wire_snapshot snapshot;
@@ -114,7 +114,7 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
         numbers = number_frames[i].kind == kind ? &number_frames[i] : numbers;
     }
     bool done =
-        numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_record(c, p, kind, &r);
+        numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_structured(c, p, kind, &r);
     /* Dropped leadership checks (WIRE_ROUND and WIRE_ECHO) are not logged, because a node with an
      * outdated configuration gets many of them from a leader that it does not know. */
     if (!done && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {

@@ -32,10 +32,10 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
     if (!is_serving(c) || node_id == 0) {
         return;
     }
-    bool settled = c->conf_index != 0 && c->raft.configuration_uncommitted_index == 0 &&
-                   c->raft.configuration_committed_index == c->conf_index;
+    bool conf_committed = c->conf_index != 0 && c->raft.configuration_uncommitted_index == 0 &&
+                          c->raft.configuration_committed_index == c->conf_index;
     bool is_member = member_by_id(c, c->raft.id) != NULL;
-    if (!settled || !is_member || member_by_id(c, node_id) != NULL) {
+    if (!conf_committed || !is_member || member_by_id(c, node_id) != NULL) {
         return;
     }
     uint64_t now = now_ms(c);

@@ -47,11 +47,11 @@ struct change_request {
 
 static struct change_request *find_request(struct cluster *c, uint64_t id)
 {
-    struct change_request *a = c->members_state->requests;
-    while (a != NULL && a->change.id != id) {
-        a = a->next;
+    struct change_request *request = c->members_state->requests;
+    while (request != NULL && request->change.id != id) {
+        request = request->next;
     }
-    return a;
+    return request;
 }
 
 /* Returns the request that tracks `change`, creating it on the first poll. Returns NULL if there
@@ -60,155 +60,160 @@ static struct change_request *find_or_create_request(struct cluster *c,
                                                      const struct cluster_change *change)
 {
     struct members_state *state = c->members_state;
-    struct change_request *a = find_request(c, change->id);
+    struct change_request *request = find_request(c, change->id);
     unsigned n = 0;
     for (const struct change_request *other = state->requests; other != NULL; other = other->next) {
         n++;
     }
-    if (a != NULL || n >= CHANGE_REQUESTS_MAX || (a = mem_zalloc(sizeof *a)) == NULL) {
-        return a;
+    if (request != NULL || n >= CHANGE_REQUESTS_MAX ||
+        (request = mem_zalloc(sizeof *request)) == NULL) {
+        return request;
     }
     uint64_t now = now_ms(c);
-    (void)snprintf(a->address, sizeof a->address, "%s", change->address);
-    (void)snprintf(a->other, sizeof a->other, "%s", change->other);
-    a->change = (struct wire_change){ .id = change->id,
-                                      .kind = (uint8_t)change->kind,
-                                      .force = change->force,
-                                      .address = span_of(a->address),
-                                      .other = span_of(a->other) };
-    a->deadline_ms = now + change->timeout_ms;
-    a->response_ms = now;
-    LIST_PUSH(&state->requests, a);
-    return a;
+    (void)snprintf(request->address, sizeof request->address, "%s", change->address);
+    (void)snprintf(request->other, sizeof request->other, "%s", change->other);
+    request->change = (struct wire_change){ .id = change->id,
+                                            .kind = (uint8_t)change->kind,
+                                            .force = change->force,
+                                            .address = span_of(request->address),
+                                            .other = span_of(request->other) };
+    request->deadline_ms = now + change->timeout_ms;
+    request->response_ms = now;
+    LIST_PUSH(&state->requests, request);
+    return request;
 }
 
 /* Stores `by` as the address of the old leader if `stage` shows that it has started a leadership
  * transfer. The address is saved now because that node stops reporting itself as the leader during
  * the transfer. */
-static void remember_old_leader(struct change_request *a, int stage, const char *by)
+static void remember_old_leader(struct change_request *request, int stage, const char *by)
 {
-    if (stage == STAGE_HANDING && a->old_leader[0] == '\0') {
-        (void)snprintf(a->old_leader, sizeof a->old_leader, "%s", by);
+    if (stage == STAGE_HANDING && request->old_leader[0] == '\0') {
+        (void)snprintf(request->old_leader, sizeof request->old_leader, "%s", by);
     }
 }
 
 /* Stores the leader's latest response in the request, unless the request has finished. */
-static void update_request_state(struct cluster *c, struct change_request *a,
+static void update_request_state(struct cluster *c, struct change_request *request,
                                  const struct cluster_change_state *st)
 {
-    if (a->state.stage == STAGE_DONE) {
+    if (request->state.stage == STAGE_DONE) {
         return;
     }
     /* STAGE_ASKING does not count as a response, because it means that the leader is not ready. */
     if (st->stage != STAGE_ASKING) {
-        a->response_ms = now_ms(c);
+        request->response_ms = now_ms(c);
     }
     /* Only the kinds before CHANGE_TRANSFER (add, remove and replace) are stored in the log. */
-    a->logged = a->logged || (st->stage >= STAGE_LOGGING && a->change.kind < CHANGE_TRANSFER);
-    a->state = *st;
+    request->logged =
+        request->logged || (st->stage >= STAGE_LOGGING && request->change.kind < CHANGE_TRANSFER);
+    request->state = *st;
 }
 
 /* Sends the change request to the leader, at most every SEND_EVERY_MS. A cancellation is sent
  * immediately. */
-static void send_to_leader(struct cluster *c, struct change_request *a, bool cancel)
+static void send_to_leader(struct cluster *c, struct change_request *request, bool cancel)
 {
     struct cluster_peer *p = peer_find(c, leader_address(c));
     uint64_t now = now_ms(c);
-    if (p == NULL || (!cancel && a->sent_ms != 0 && now - a->sent_ms < SEND_EVERY_MS)) {
+    if (p == NULL || (!cancel && request->sent_ms != 0 && now - request->sent_ms < SEND_EVERY_MS)) {
         return;
     }
-    a->sent_ms = now;
-    a->change.timeout_ms = a->deadline_ms > now ? a->deadline_ms - now : 0;
-    a->change.cancel = cancel;
+    request->sent_ms = now;
+    request->change.timeout_ms = request->deadline_ms > now ? request->deadline_ms - now : 0;
+    request->change.cancel = cancel;
     struct buf b = BUF_INIT;
-    wire_put_change(&b, &a->change);
+    wire_put_change(&b, &request->change);
     peer_send(c, p, &b);
 }
 
 /* Evaluates or cancels a change request on this node, which is the leader. */
-static void evaluate_locally(struct cluster *c, struct change_request *a, bool cancel)
+static void evaluate_locally(struct cluster *c, struct change_request *request, bool cancel)
 {
     struct cluster_change_state st;
     uint64_t now = now_ms(c);
-    a->change.timeout_ms = a->deadline_ms > now ? a->deadline_ms - now : 0;
-    a->change.cancel = cancel;
-    member_respond(c, &a->change, &st);
-    remember_old_leader(a, st.stage, c->o.address);
-    update_request_state(c, a, &st);
+    request->change.timeout_ms = request->deadline_ms > now ? request->deadline_ms - now : 0;
+    request->change.cancel = cancel;
+    member_respond(c, &request->change, &st);
+    remember_old_leader(request, st.stage, c->o.address);
+    update_request_state(c, request, &st);
 }
 
 /* ---- Ending a request locally ---------------------------------------------------------------- */
 
 /* Fails a membership change request with ERR_NOQUORUM because no leader responds. The message says
  * whether the change has already started. */
-static void fail_without_leader(struct change_request *a)
+static void fail_without_leader(struct change_request *request)
 {
-    if (a->logged) {
-        change_fail(&a->state, ERR_NOQUORUM,
+    if (request->logged) {
+        change_fail(&request->state, ERR_NOQUORUM,
                     "the change is completed or undone automatically once a majority is reachable; "
                     "`nodes` shows the result",
                     "the change has started, but no majority of the voters is reachable any more");
     } else {
-        change_fail(&a->state, ERR_NOQUORUM,
+        change_fail(&request->state, ERR_NOQUORUM,
                     "start the nodes that `nodes` shows as unreachable, then try again",
                     "no leader: no majority of the voters is reachable; nothing was changed");
     }
 }
 
 /* Fails a request that has timed out, with an error that depends on how far it got. */
-static void fail_after_deadline(struct change_request *a)
+static void fail_after_deadline(struct change_request *request)
 {
     char why[ERROR_MESSAGE_BYTES];
-    (void)snprintf(why, sizeof why, "%s", a->state.text);
-    if (a->logged) {
-        change_fail(&a->state, ERR_UNKNOWN, "`nodes` shows the result",
+    (void)snprintf(why, sizeof why, "%s", request->state.text);
+    if (request->logged) {
+        change_fail(&request->state, ERR_UNKNOWN, "`nodes` shows the result",
                     "the leader did not report the result of the change in time");
-    } else if (a->change.kind == CHANGE_TRANSFER) {
-        change_fail(&a->state, ERR_LIMIT,
+    } else if (request->change.kind == CHANGE_TRANSFER) {
+        change_fail(&request->state, ERR_LIMIT,
                     "check with `nodes` which nodes are behind, then try again",
                     "leadership was not transferred in time");
-    } else if (a->state.stage == STAGE_REACHING) {
-        change_fail(&a->state, ERR_NOTFOUND,
+    } else if (request->state.stage == STAGE_REACHING) {
+        change_fail(&request->state, ERR_NOTFOUND,
                     "check the address, start the node there (usher node --id N), and try again",
                     "%s was not reached in time (%s); nothing was changed",
-                    a->change.kind == CHANGE_REPLACE ? a->other : a->address, why);
-    } else if (a->state.stage == STAGE_WAITING) {
-        change_fail(&a->state, ERR_CONFLICT, "wait for it to finish, then try again",
+                    request->change.kind == CHANGE_REPLACE ? request->other : request->address,
+                    why);
+    } else if (request->state.stage == STAGE_WAITING) {
+        change_fail(&request->state, ERR_CONFLICT, "wait for it to finish, then try again",
                     "%s; nothing was changed", why);
     } else {
-        fail_without_leader(a);
+        fail_without_leader(request);
     }
 }
 
 /* Returns true if the change request is finished. In two cases, this node sees the outcome without
  * a response from the leader and marks the request as finished itself: leadership has moved as
  * requested, or this node has been removed as requested. */
-static bool check_done_locally(struct cluster *c, struct change_request *a)
+static bool check_done_locally(struct cluster *c, struct change_request *request)
 {
     const char *leader = leader_address(c);
-    bool moved = a->address[0] == '\0' ? leader[0] != '\0' && a->old_leader[0] != '\0' &&
-                                             strcmp(leader, a->old_leader) != 0
-                                       : strcmp(leader, a->address) == 0;
-    bool out = is_removed(c) && a->logged && a->change.kind != CHANGE_ADD &&
-               strcmp(a->address, c->o.address) == 0;
-    if (a->state.stage != STAGE_DONE && (a->change.kind == CHANGE_TRANSFER ? moved : out)) {
-        memset(&a->state, 0, sizeof a->state);
-        a->state.stage = STAGE_DONE;
+    bool leader_moved = request->address[0] == '\0'
+                            ? leader[0] != '\0' && request->old_leader[0] != '\0' &&
+                                  strcmp(leader, request->old_leader) != 0
+                            : strcmp(leader, request->address) == 0;
+    bool node_removed = is_removed(c) && request->logged && request->change.kind != CHANGE_ADD &&
+                        strcmp(request->address, c->o.address) == 0;
+    if (request->state.stage != STAGE_DONE &&
+        (request->change.kind == CHANGE_TRANSFER ? leader_moved : node_removed)) {
+        memset(&request->state, 0, sizeof request->state);
+        request->state.stage = STAGE_DONE;
     }
-    return a->state.stage == STAGE_DONE;
+    return request->state.stage == STAGE_DONE;
 }
 
 /* Fails a request if its deadline has passed or no leader has responded for too long. */
-static void check_deadlines(struct cluster *c, struct change_request *a)
+static void check_deadlines(struct cluster *c, struct change_request *request)
 {
     uint64_t now = now_ms(c);
     bool has_leader = leader_address(c)[0] != '\0';
-    uint64_t silent = now - a->response_ms;
-    if (now >= a->deadline_ms + (a->logged ? GRACE_MS : 0)) {
-        fail_after_deadline(a);
+    uint64_t silent = now - request->response_ms;
+    if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
+        fail_after_deadline(request);
     } else if (silent >= (has_leader ? LEADER_SILENT_MS : LEADERLESS_MS) &&
-               (!a->logged || now >= a->deadline_ms)) {
-        fail_without_leader(a);
+               (!request->logged || now >= request->deadline_ms)) {
+        fail_without_leader(request);
     }
 }
 
@@ -232,50 +237,50 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
 {
     memset(out, 0, sizeof *out);
     cluster_schedule(c);
-    struct change_request *a = find_request(c, change->id);
-    if (a != NULL && check_done_locally(c, a)) {
-        a->polled_ms = now_ms(c);
-        *out = a->state;
+    struct change_request *request = find_request(c, change->id);
+    if (request != NULL && check_done_locally(c, request)) {
+        request->polled_ms = now_ms(c);
+        *out = request->state;
         return;
     }
     if (reject_if_not_serving(c, out)) {
         return;
     }
-    a = find_or_create_request(c, change);
-    if (a == NULL) {
+    request = find_or_create_request(c, change);
+    if (request == NULL) {
         change_fail(out, ERR_BUSY, "wait for them to finish",
                     "too many cluster changes are pending on this node");
         return;
     }
-    a->polled_ms = now_ms(c);
-    if (a->state.stage != STAGE_DONE) {
+    request->polled_ms = now_ms(c);
+    if (request->state.stage != STAGE_DONE) {
         if (cluster_is_leader(c)) {
-            evaluate_locally(c, a, false);
+            evaluate_locally(c, request, false);
         } else {
-            send_to_leader(c, a, false);
+            send_to_leader(c, request, false);
         }
     }
-    if (a->state.stage != STAGE_DONE) {
-        check_deadlines(c, a);
+    if (request->state.stage != STAGE_DONE) {
+        check_deadlines(c, request);
     }
-    *out = a->state;
+    *out = request->state;
 }
 
 /* ---- Frames and periodic work ---------------------------------------------------------------- */
 
 /* Handles a membership change request that another member has forwarded, and sends back its
  * progress. */
-void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *a)
+void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *request)
 {
     struct cluster_change_state st;
     if (!has_cluster(c) || is_halted(c) || !p->member) {
         return;
     }
-    member_respond(c, a, &st);
+    member_respond(c, request, &st);
     if (st.stage == STAGE_ASKING) {
         return; /* This node is not a ready leader, so it sends no response. */
     }
-    struct wire_change_state w = { .id = a->id,
+    struct wire_change_state w = { .id = request->id,
                                    .match = st.match,
                                    .last = st.last,
                                    .sent = st.sent,
@@ -292,11 +297,11 @@ void member_on_request(struct cluster *c, struct cluster_peer *p, const struct w
 /* Handles the leader's progress report for a membership change that this node has requested. */
 void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wire_change_state *s)
 {
-    struct change_request *a = find_request(c, s->id);
-    if (a != NULL) {
-        remember_old_leader(a, s->stage, p->address);
+    struct change_request *request = find_request(c, s->id);
+    if (request != NULL) {
+        remember_old_leader(request, s->stage, p->address);
     }
-    if (a == NULL || strcmp(leader_address(c), p->address) != 0 || s->stage > STAGE_DONE ||
+    if (request == NULL || strcmp(leader_address(c), p->address) != 0 || s->stage > STAGE_DONE ||
         s->code >= ERR_COUNT_) {
         return;
     }
@@ -308,7 +313,7 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
                                        .total = s->total };
     (void)snprintf(st.text, sizeof st.text, "%.*s", (int)s->text.len, s->text.data);
     (void)snprintf(st.hint, sizeof st.hint, "%.*s", (int)s->hint.len, s->hint.data);
-    update_request_state(c, a, &st);
+    update_request_state(c, request, &st);
 }
 
 /* Cancels and frees the requests whose callers have stopped polling. */
@@ -316,22 +321,24 @@ void member_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
     c->members_state->due = true;
-    for (struct change_request *a = c->members_state->requests, *next; a != NULL; a = next) {
-        next = a->next;
-        uint64_t silent = now - a->polled_ms;
+    for (struct change_request *request = c->members_state->requests, *next; request != NULL;
+         request = next) {
+        next = request->next;
+        uint64_t silent = now - request->polled_ms;
         if (silent < GONE_MS) {
             continue;
         }
-        bool over = a->state.stage == STAGE_DONE || !a->logged || silent >= 2 * GONE_MS;
-        if (!over && cluster_is_leader(c)) {
-            evaluate_locally(c, a, true);
-        } else if (!over) {
+        bool finished =
+            request->state.stage == STAGE_DONE || !request->logged || silent >= 2 * GONE_MS;
+        if (!finished && cluster_is_leader(c)) {
+            evaluate_locally(c, request, true);
+        } else if (!finished) {
             /* The cancellation is sent on several ticks, because a frame may be lost. */
-            send_to_leader(c, a, true);
+            send_to_leader(c, request, true);
         }
-        if (over) {
-            LIST_UNLINK(&c->members_state->requests, a);
-            mem_free(a);
+        if (finished) {
+            LIST_UNLINK(&c->members_state->requests, request);
+            mem_free(request);
         }
     }
 }
@@ -351,9 +358,9 @@ void members_state_close(struct cluster *c)
         return;
     }
     while (state->requests != NULL) {
-        struct change_request *a = state->requests;
-        state->requests = a->next;
-        mem_free(a);
+        struct change_request *request = state->requests;
+        state->requests = request->next;
+        mem_free(request);
     }
     mem_free(state);
 }

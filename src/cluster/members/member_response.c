@@ -279,18 +279,18 @@ static void format_command(const struct member_op *op, char *out, size_t cap)
     }
 }
 
-/* Starts the membership change that the request `a` describes. It stores the change in `op` and
- * proposes `op` as a log entry. */
-static void begin_operation(struct cluster *c, struct member_op *op, const struct wire_change *a,
-                            struct cluster_change_state *st)
+/* Starts the membership change that `request` describes. It stores the change in `op`
+ * and proposes `op` as a log entry. */
+static void begin_operation(struct cluster *c, struct member_op *op,
+                            const struct wire_change *request, struct cluster_change_state *st)
 {
     char command[COMMAND_BYTES];
     st->stage = STAGE_LOGGING;
     st->text[0] = '\0';
-    op->kind = a->kind;
+    op->kind = request->kind;
     op->step = MEMBER_RUNNING;
-    op->id = a->id;
-    op->deadline_ms = member_time(c) + a->timeout_ms;
+    op->id = request->id;
+    op->deadline_ms = member_time(c) + request->timeout_ms;
     memset(&op->now, 0, sizeof op->now);
     if (member_save(c, op) != 0) {
         st->stage = STAGE_REACHING; /* Nothing was proposed. The next poll tries again. */
@@ -324,21 +324,22 @@ static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t i
 
 /* Validates a new change and stores the nodes that it affects in `op`. Returns nonzero if the
  * change cannot start, either now or at all. */
-static int check_change(struct cluster *c, const struct wire_change *a, const char *address,
+static int check_change(struct cluster *c, const struct wire_change *request, const char *address,
                         const char *other, struct member_op *op, struct cluster_change_state *st)
 {
-    switch (a->kind) {
+    switch (request->kind) {
     case CHANGE_ADD: return check_add(c, address, op, st);
-    case CHANGE_REMOVE: return check_remove(c, address, a->force, op, st);
-    case CHANGE_REPLACE: return check_replace(c, address, other, a->force, op, st);
+    case CHANGE_REMOVE: return check_remove(c, address, request->force, op, st);
+    case CHANGE_REPLACE: return check_replace(c, address, other, request->force, op, st);
     default: return ERR_BADARG;
     }
 }
 
-/* Handles the request `a` on the leader: starts, polls or cancels a membership change, a leadership
- * transfer or a test commit, and reports the progress in `st`. The stage stays STAGE_ASKING if this
- * node is not a ready leader. */
-void member_respond(struct cluster *c, const struct wire_change *a, struct cluster_change_state *st)
+/* Handles `request` on the leader: starts, polls or cancels a membership change, a
+ * leadership transfer or a test commit, and reports the progress in `st`. The stage stays
+ * STAGE_ASKING if this node is not a ready leader. */
+void member_respond(struct cluster *c, const struct wire_change *request,
+                    struct cluster_change_state *st)
 {
     struct member_op op;
     char address[ADDRESS_BYTES_MAX + 1], other[ADDRESS_BYTES_MAX + 1];
@@ -347,24 +348,25 @@ void member_respond(struct cluster *c, const struct wire_change *a, struct clust
     if (!cluster_is_leader(c) || !c->ready || batch_is_open(c) || is_transferring_to_stop(c)) {
         return;
     }
-    (void)snprintf(address, sizeof address, "%.*s", (int)a->address.len, a->address.data);
-    (void)snprintf(other, sizeof other, "%.*s", (int)a->other.len, a->other.data);
+    (void)snprintf(address, sizeof address, "%.*s", (int)request->address.len,
+                   request->address.data);
+    (void)snprintf(other, sizeof other, "%.*s", (int)request->other.len, request->other.data);
     member_load(c, &op);
-    if (a->cancel) {
-        cancel_operation(c, &op, a->id);
+    if (request->cancel) {
+        cancel_operation(c, &op, request->id);
         return;
     }
-    if (a->kind == CHANGE_PROBE) {
+    if (request->kind == CHANGE_PROBE) {
         if (check_majority(c, st) == 0) {
-            write_probe_poll(c, a->id, st);
+            write_probe_poll(c, request->id, st);
         }
         return;
     }
-    if (a->kind == CHANGE_TRANSFER) {
+    if (request->kind == CHANGE_TRANSFER) {
         respond_to_transfer(c, address, st);
         return;
     }
-    if (report_known_change(c, &op, a->id, st)) {
+    if (report_known_change(c, &op, request->id, st)) {
         return;
     }
     if (op.step != MEMBER_IDLE) {
@@ -373,7 +375,7 @@ void member_respond(struct cluster *c, const struct wire_change *a, struct clust
     }
     op.node_id = op.old_id = 0;
     op.address[0] = op.old[0] = '\0';
-    if (check_majority(c, st) == 0 && check_change(c, a, address, other, &op, st) == 0) {
-        begin_operation(c, &op, a, st);
+    if (check_majority(c, st) == 0 && check_change(c, request, address, other, &op, st) == 0) {
+        begin_operation(c, &op, request, st);
     }
 }

@@ -89,7 +89,8 @@ const struct member_result *member_result_of(const struct member_op *op, uint64_
 int members_state_open(struct cluster *c);
 void members_state_close(struct cluster *c);
 
-void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *a);
+void member_on_request(struct cluster *c, struct cluster_peer *p,
+                       const struct wire_change *request);
 void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wire_change_state *s);
 void member_tick(struct cluster *c);
 

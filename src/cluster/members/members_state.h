@@ -55,7 +55,7 @@ struct members_state {
 
 /* ---- The leader's response to a change request (member_response.c) --------------------------- */
 
-void member_respond(struct cluster *c, const struct wire_change *a,
+void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st);
 /* Sets `st` to STAGE_DONE with the given error code, hint and message. */
 void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)

@@ -162,20 +162,20 @@ bool driver_had_entry_at_start(const struct cluster *c, uint64_t index)
 /* Closes libraft, and frees the driver's timers, unsent messages and private state. */
 void driver_state_close(struct cluster *c)
 {
-    struct driver_state *r = c->driver_state;
-    if (r == NULL) {
+    struct driver_state *state = c->driver_state;
+    if (state == NULL) {
         return;
     }
-    for (struct outbound *o; (o = r->outbox.first) != NULL;) {
-        QUEUE_POP(&r->outbox, next);
+    for (struct outbound *o; (o = state->outbox.first) != NULL;) {
+        QUEUE_POP(&state->outbox, next);
         buf_free(&o->frame);
         mem_free(o);
     }
     notice_close(c);
     pacing_close(c);
     timer_close(c);
-    if (r->opened) {
+    if (state->opened) {
         raft_close(&c->raft, NULL);
     }
-    mem_free(r);
+    mem_free(state);
 }

@@ -11,8 +11,8 @@
 static uint64_t timeout_at(const struct cluster *c)
 {
     uint64_t at = raft_timeout(&c->raft),
-             least = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
-    return c->raft.state == RAFT_LEADER && at < least ? least : at;
+             earliest = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
+    return c->raft.state == RAFT_LEADER && at < earliest ? earliest : at;
 }
 
 /* Starts the timer for libraft's next election or heartbeat deadline, unless it is already set to

@@ -112,9 +112,10 @@ static void mark_confirmed_reads(struct cluster *c)
     if (confirmed) {
         state->round_open = false;
     }
-    bool entry = log_cache_term(&c->log, c->commit) == c->raft.current_term;
+    bool committed_in_term = log_cache_term(&c->log, c->commit) == c->raft.current_term;
     for (struct pending_read *w = state->reads.first; w != NULL; w = w->next) {
-        if ((confirmed && w->round <= state->round) || (entry && c->commit > w->last_index)) {
+        if ((confirmed && w->round <= state->round) ||
+            (committed_in_term && c->commit > w->last_index)) {
             w->confirmed = true;
         }
     }

@@ -51,64 +51,64 @@ struct peer_index_request {
 /* Calls a read index request's callback with its result, and frees the request. */
 static void complete_request(void *arg, int status)
 {
-    struct index_request *a = arg;
-    a->cb(a->arg, status != 0 ? status : a->status, a->index);
-    mem_free(a);
+    struct index_request *request = arg;
+    request->cb(request->arg, status != 0 ? status : request->status, request->index);
+    mem_free(request);
 }
 
 /* Removes a request from the pending list, and schedules its callback with `status`. */
-static void finish_request(struct index_request *a, int status)
+static void finish_request(struct index_request *request, int status)
 {
-    a->status = status;
-    LIST_UNLINK(&a->c->reads_state->index_requests, a);
-    cluster_defer_callback(a->c, complete_request, a, status);
+    request->status = status;
+    LIST_UNLINK(&request->c->reads_state->index_requests, request);
+    cluster_defer_callback(request->c, complete_request, request, status);
 }
 
 /* Finishes a request when its read index has been applied locally or the wait has failed. */
 static void on_applied(void *arg, int status)
 {
-    struct index_request *a = arg;
-    a->waiting = false;
-    finish_request(a, status == ERR_UNKNOWN ? ERR_NOQUORUM : status);
+    struct index_request *request = arg;
+    request->waiting = false;
+    finish_request(request, status == ERR_UNKNOWN ? ERR_NOQUORUM : status);
 }
 
-static void wait_until_applied(struct index_request *a, uint64_t index)
+static void wait_until_applied(struct index_request *request, uint64_t index)
 {
-    a->index = index;
-    a->waiting = true;
-    cluster_wait_index(a->c, index, APPLY_TIMEOUT_MS, on_applied, a);
+    request->index = index;
+    request->waiting = true;
+    cluster_wait_index(request->c, index, APPLY_TIMEOUT_MS, on_applied, request);
 }
 
 /* Continues a read index request on the leader, once the leader has confirmed its leadership
  * (`status` is 0) or has failed to. */
 static void on_own_read(void *arg, int status)
 {
-    struct index_request *a = arg;
-    a->waiting = false;
+    struct index_request *request = arg;
+    request->waiting = false;
     if (status == 0) {
-        wait_until_applied(a, a->c->applied);
-    } else if (status == ERR_CANCELED || is_halted(a->c)) {
-        finish_request(a, ERR_CANCELED);
+        wait_until_applied(request, request->c->applied);
+    } else if (status == ERR_CANCELED || is_halted(request->c)) {
+        finish_request(request, ERR_CANCELED);
     } /* After any other error, read_index_tick() retries with the current leader. */
 }
 
 /* Confirms leadership locally if this node is the leader, and otherwise asks the leader for a read
  * index. */
-static void request_from_leader(struct index_request *a)
+static void request_from_leader(struct index_request *request)
 {
-    struct cluster *c = a->c;
-    a->retry_ms = now_ms(c) + RETRY_INTERVAL_MS;
+    struct cluster *c = request->c;
+    request->retry_ms = now_ms(c) + RETRY_INTERVAL_MS;
     if (cluster_is_leader(c)) {
-        a->waiting = true;
-        cluster_read(c, on_own_read, a);
+        request->waiting = true;
+        cluster_read(c, on_own_read, request);
         return;
     }
     const char *leader = leader_address(c);
     struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        a->serial = ++c->reads_state->index_serial; /* Invariant RI1. */
-        wire_put_words(&b, WIRE_INDEX_REQUEST, 1, a->serial, 0, 0);
+        request->serial = ++c->reads_state->index_serial; /* Invariant RI1. */
+        wire_put_words(&b, WIRE_INDEX_REQUEST, 1, request->serial, 0, 0);
         peer_send(c, p, &b);
     }
 }
@@ -117,16 +117,16 @@ static void request_from_leader(struct index_request *a)
  * later from the event loop, once this node has applied that index or the request has failed. */
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 {
-    struct index_request *a = mem_must_alloc(sizeof *a);
-    *a = (struct index_request){
+    struct index_request *request = mem_must_alloc(sizeof *request);
+    *request = (struct index_request){
         .c = c, .cb = cb, .arg = arg, .deadline_ms = now_ms(c) + REQUEST_TIMEOUT_MS
     };
-    LIST_PUSH(&c->reads_state->index_requests, a);
+    LIST_PUSH(&c->reads_state->index_requests, request);
     cluster_schedule(c);
     if (!is_serving(c)) {
-        finish_request(a, is_halted(c) ? ERR_CANCELED : ERR_NOTREADY);
+        finish_request(request, is_halted(c) ? ERR_CANCELED : ERR_NOTREADY);
     } else {
-        request_from_leader(a);
+        request_from_leader(request);
     }
 }
 
@@ -134,15 +134,16 @@ void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 void read_index_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
-    for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {
-        next = a->next;
-        if (a->waiting) {
+    for (struct index_request *request = c->reads_state->index_requests, *next; request != NULL;
+         request = next) {
+        next = request->next;
+        if (request->waiting) {
             continue;
         }
-        if (now >= a->deadline_ms) {
-            finish_request(a, ERR_NOQUORUM);
-        } else if (now >= a->retry_ms) {
-            request_from_leader(a);
+        if (now >= request->deadline_ms) {
+            finish_request(request, ERR_NOQUORUM);
+        } else if (now >= request->retry_ms) {
+            request_from_leader(request);
         }
     }
 }
@@ -152,10 +153,11 @@ void read_index_tick(struct cluster *c)
  * them. */
 void read_index_cancel(struct cluster *c)
 {
-    for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {
-        next = a->next;
-        if (!a->waiting) {
-            finish_request(a, ERR_CANCELED);
+    for (struct index_request *request = c->reads_state->index_requests, *next; request != NULL;
+         request = next) {
+        next = request->next;
+        if (!request->waiting) {
+            finish_request(request, ERR_CANCELED);
         }
     }
 }
@@ -165,29 +167,30 @@ void read_index_cancel(struct cluster *c)
 /* Sends the read index to the peer that requested it, if this node's leadership was confirmed. */
 static void on_read_for_peer(void *arg, int status)
 {
-    struct peer_index_request *x = arg;
-    struct cluster_peer *p = peer_find(x->c, x->address);
+    struct peer_index_request *request = arg;
+    struct cluster_peer *p = peer_find(request->c, request->address);
     if (status == 0 && p != NULL) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_INDEX, 2, x->serial, x->c->applied, 0);
-        peer_send(x->c, p, &b);
+        wire_put_words(&b, WIRE_INDEX, 2, request->serial, request->c->applied, 0);
+        peer_send(request->c, p, &b);
     }
-    mem_free(x);
+    mem_free(request);
 }
 
 /* Handles a follower's request for a read index, which is a log index that covers all acknowledged
  * writes. The leader responds once it has confirmed its leadership. */
 void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t serial)
 {
-    struct peer_index_request *x = cluster_is_leader(c) && p->member ? mem_zalloc(sizeof *x) : NULL;
-    if (x == NULL) {
+    struct peer_index_request *request =
+        cluster_is_leader(c) && p->member ? mem_zalloc(sizeof *request) : NULL;
+    if (request == NULL) {
         return; /* Ignore the request. The follower will retry with the current leader. */
     }
     pacing_on_clients(c, p);
-    x->c = c;
-    x->serial = serial;
-    memcpy(x->address, p->address, sizeof x->address);
-    cluster_read(c, on_read_for_peer, x);
+    request->c = c;
+    request->serial = serial;
+    memcpy(request->address, p->address, sizeof request->address);
+    cluster_read(c, on_read_for_peer, request);
 }
 
 /* Handles the leader's response to the read index request `serial`, by waiting until this node has
@@ -196,9 +199,10 @@ void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t 
                             uint64_t index)
 {
     (void)p;
-    for (struct index_request *a = c->reads_state->index_requests; a != NULL; a = a->next) {
-        if (!a->waiting && a->serial == serial && serial != 0) {
-            wait_until_applied(a, index);
+    for (struct index_request *request = c->reads_state->index_requests; request != NULL;
+         request = request->next) {
+        if (!request->waiting && request->serial == serial && serial != 0) {
+            wait_until_applied(request, index);
             return;
         }
     }

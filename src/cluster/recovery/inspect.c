@@ -50,7 +50,7 @@ static void store_conf(struct cluster_inspection *out, uint64_t index, const voi
 /* Loads a snapshot into *store, and its Raft configuration into `conf_out` unless that is NULL. If
  * the snapshot is damaged, this records the damage in `in`, leaves *store NULL and returns 0. */
 static int load_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
-                         struct store **store, struct cluster_inspection *conf_of, struct error *e)
+                         struct store **store, struct cluster_inspection *conf_out, struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;
     struct buf meta = BUF_INIT;
@@ -63,8 +63,8 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
                                              : journal_inspect_snapshot(in, s, &r, &meta, e);
     rc = rc != 0 ? rc
                  : snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
-    if (rc == 0 && conf_of != NULL) {
-        store_conf(conf_of, conf_index, conf.data, conf.len);
+    if (rc == 0 && conf_out != NULL) {
+        store_conf(conf_out, conf_index, conf.data, conf.len);
     }
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_CHUNK_BYTES, &got, e);

@@ -124,29 +124,29 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
 
 /* Writes the snapshot, the term and the identity into the new directory. The cluster ID is written
  * last, because it marks the directory as a member's. */
-static int fill_directory(struct restore *x, struct store *store, const char *address,
+static int fill_directory(struct restore *restore, struct store *store, const char *address,
                           struct journal_identity *id, struct restore_result *result,
                           struct error *e)
 {
     const struct backup_head *h = &result->head;
     const struct first_snapshot first = { store, h->index, h->term, id->node_id, address };
-    int rc = first_snapshot_write(x->env, x->journal, &first, &result->first_index, e);
-    rc = rc != 0 ? rc : journal_set_vote_now(x->journal, h->term, id->node_id, e);
+    int rc = first_snapshot_write(restore->env, restore->journal, &first, &result->first_index, e);
+    rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, h->term, id->node_id, e);
     while (id->cluster_id == 0 || id->cluster_id == h->cluster_id) {
-        x->env->ops->random(x->env, &id->cluster_id, sizeof id->cluster_id);
+        restore->env->ops->random(restore->env, &id->cluster_id, sizeof id->cluster_id);
     }
     (void)snprintf(id->address, sizeof id->address, "%s", address);
     result->cluster_id = id->cluster_id;
     result->node_id = id->node_id;
-    return rc != 0 ? rc : journal_set_identity(x->journal, id, e);
+    return rc != 0 ? rc : journal_set_identity(restore->journal, id, e);
 }
 
 /* Continues the restore once the journal has closed. */
 static void on_closed(void *arg)
 {
-    struct restore *x = arg;
-    x->journal = NULL;
-    x->closed(x->arg);
+    struct restore *restore = arg;
+    restore->journal = NULL;
+    restore->closed(restore->arg);
 }
 
 static void on_fatal(void *arg, const struct error *e) { (void)arg, (void)e; }
@@ -163,48 +163,49 @@ static char *concatenate(const char *a, const char *b)
 /* Allocates the state of a restore into `dir`, which is built in DIR.restoring first. */
 static struct restore *restore_new(struct env *env, const char *dir)
 {
-    struct restore *x = mem_must_alloc(sizeof *x);
-    *x = (struct restore){ .env = env, .dir = mem_strndup(dir, strlen(dir)) };
-    for (size_t n = strlen(x->dir); n > 1 && x->dir[n - 1] == '/'; n--) {
-        x->dir[n - 1] = '\0';
+    struct restore *restore = mem_must_alloc(sizeof *restore);
+    *restore = (struct restore){ .env = env, .dir = mem_strndup(dir, strlen(dir)) };
+    for (size_t n = strlen(restore->dir); n > 1 && restore->dir[n - 1] == '/'; n--) {
+        restore->dir[n - 1] = '\0';
     }
-    x->temp_dir = concatenate(x->dir, ".restoring");
-    return x;
+    restore->temp_dir = concatenate(restore->dir, ".restoring");
+    return restore;
 }
 
-static void restore_free(struct restore *x)
+static void restore_free(struct restore *restore)
 {
-    mem_free(x->dir);
-    mem_free(x->temp_dir);
-    mem_free(x);
+    mem_free(restore->dir);
+    mem_free(restore->temp_dir);
+    mem_free(restore);
 }
 
 /* Removes one file from the restore's temporary directory, ignoring errors. */
 static void remove_name(void *arg, const char *name)
 {
-    struct restore *x = arg;
-    char *with_slash = concatenate(x->temp_dir, "/"), *path = concatenate(with_slash, name);
-    (void)x->env->ops->remove(x->env, path, NULL);
+    struct restore *restore = arg;
+    char *with_slash = concatenate(restore->temp_dir, "/"), *path = concatenate(with_slash, name);
+    (void)restore->env->ops->remove(restore->env, path, NULL);
     mem_free(with_slash);
     mem_free(path);
 }
 
 /* Removes DIR.restoring and its files. The directory was empty before, so this restore created all
  * of them. */
-static void remove_temp_dir(struct restore *x)
+static void remove_temp_dir(struct restore *restore)
 {
-    (void)x->env->ops->list_dir(x->env, x->temp_dir, remove_name, x, NULL);
-    (void)x->env->ops->remove(x->env, x->temp_dir, NULL);
+    (void)restore->env->ops->list_dir(restore->env, restore->temp_dir, remove_name, restore, NULL);
+    (void)restore->env->ops->remove(restore->env, restore->temp_dir, NULL);
 }
 
 /* Creates a journal in DIR.restoring. On failure, it removes what it has created. */
-static int create_temp_journal(struct restore *x, struct journal_recovery *rec, struct error *e)
+static int create_temp_journal(struct restore *restore, struct journal_recovery *rec,
+                               struct error *e)
 {
     struct journal_options jo = { .fatal = on_fatal };
-    int rc = journal_open(x->env, x->temp_dir, &jo, &x->journal, rec, e);
+    int rc = journal_open(restore->env, restore->temp_dir, &jo, &restore->journal, rec, e);
     /* After ERR_CONFLICT, keep the directory, because another restore is using it. */
     if (rc != 0 && rc != ERR_CONFLICT) {
-        remove_temp_dir(x);
+        remove_temp_dir(restore);
     }
     return rc;
 }
@@ -215,59 +216,59 @@ int restore_write(struct env *env, const char *file, const char *dir, const char
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e)
 {
-    struct restore *x = restore_new(env, dir);
+    struct restore *restore = restore_new(env, dir);
     struct journal_recovery rec;
     struct store *store = NULL;
     *out = NULL;
-    int rc = check_empty(env, x->dir, e);
-    rc = rc != 0 ? rc : check_empty(env, x->temp_dir, e);
+    int rc = check_empty(env, restore->dir, e);
+    rc = rc != 0 ? rc : check_empty(env, restore->temp_dir, e);
     rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* Invariant RS1. */
-    rc = rc != 0 ? rc : create_temp_journal(x, &rec, e);
+    rc = rc != 0 ? rc : create_temp_journal(restore, &rec, e);
     if (rc != 0) {
         store_free(store);
-        restore_free(x);
+        restore_free(restore);
         return rc;
     }
     struct journal_identity id = rec.identity;
-    journal_release_recovery(x->journal, &rec);
-    rc = fill_directory(x, store, address, &id, result, e);
+    journal_release_recovery(restore->journal, &rec);
+    rc = fill_directory(restore, store, address, &id, result, e);
     store_free(store);
-    x->closed = closed;
-    x->arg = arg;
-    *out = x;
-    journal_close(x->journal, on_closed, x);
+    restore->closed = closed;
+    restore->arg = arg;
+    *out = restore;
+    journal_close(restore->journal, on_closed, restore);
     return rc;
 }
 
 /* Syncs the parent of the restored directory, which is "." if the path has no slash. */
-static int sync_parent(struct restore *x, struct error *e)
+static int sync_parent(struct restore *restore, struct error *e)
 {
-    const char *slash = strrchr(x->dir, '/'), *name = slash == NULL ? "." : x->dir;
-    size_t len = slash == NULL || slash == x->dir ? 1 : (size_t)(slash - x->dir);
+    const char *slash = strrchr(restore->dir, '/'), *name = slash == NULL ? "." : restore->dir;
+    size_t len = slash == NULL || slash == restore->dir ? 1 : (size_t)(slash - restore->dir);
     char *parent = mem_strndup(name, len);
     int rc = parent == NULL ? error_set(e, ERR_NOMEM, "out of memory")
-                            : x->env->ops->sync_dir(x->env, parent, e);
+                            : restore->env->ops->sync_dir(restore->env, parent, e);
     mem_free(parent);
     return rc;
 }
 
-/* Completes a restore by renaming the temporary directory to the data directory. Frees `x`, even on
- * failure. */
-int restore_finish(struct restore *x, struct error *e)
+/* Completes a restore by renaming the temporary directory to the data directory. Frees `restore`,
+ * even on failure. */
+int restore_finish(struct restore *restore, struct error *e)
 {
     /* The rename is atomic (invariant RS2), and replaces DIR if that is an empty directory. */
-    int rc = x->env->ops->rename(x->env, x->temp_dir, x->dir, e);
+    int rc = restore->env->ops->rename(restore->env, restore->temp_dir, restore->dir, e);
     if (rc != 0) {
-        restore_abandon(x);
+        restore_abandon(restore);
         return rc;
     }
-    rc = sync_parent(x, e);
-    restore_free(x);
+    rc = sync_parent(restore, e);
+    restore_free(restore);
     return rc;
 }
 
-void restore_abandon(struct restore *x)
+void restore_abandon(struct restore *restore)
 {
-    remove_temp_dir(x);
-    restore_free(x);
+    remove_temp_dir(restore);
+    restore_free(restore);
 }

@@ -25,9 +25,9 @@ struct restore; /* A restore that is waiting for its journal to close. */
 int restore_write(struct env *env, const char *file, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);
-int restore_finish(struct restore *r, struct error *e);
-/* Removes the partially restored directory and frees `r`. */
-void restore_abandon(struct restore *r);
+int restore_finish(struct restore *restore, struct error *e);
+/* Removes the partially restored directory and frees `restore`. */
+void restore_abandon(struct restore *restore);
 
 /* Loads and verifies a backup file without writing anything. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,

@@ -185,7 +185,7 @@ static void on_finished(void *arg, int status)
 static void write_slice(struct snapshot_taking *s);
 
 /* Releases the copy-on-write view of the store, and deletes the partly written snapshot file. */
-static void drop_files(struct snapshot_taking *s)
+static void release_view_and_writer(struct snapshot_taking *s)
 {
     if (s->snap != NULL) {
         store_snapshot_end(s->snap);
@@ -281,7 +281,7 @@ static int begin_snapshot(struct cluster *c)
     s->writer = journal_snapshot_create(c->journal, s->index, s->term,
                                         span_make((char *)s->meta.data, s->meta.len));
     if (s->writer == NULL) {
-        drop_files(s);
+        release_view_and_writer(s);
         taking_free(s);
         return ERR_NOMEM;
     }
@@ -301,7 +301,7 @@ void snapshot_abandon(struct cluster *c)
         return;
     }
     c->snapshot_state->taking = NULL;
-    drop_files(s);
+    release_view_and_writer(s);
     if (!s->writing) {
         taking_free(s); /* During a write, the journal's callback frees `s` instead. */
     }

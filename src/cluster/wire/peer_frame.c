@@ -69,30 +69,30 @@ int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
 }
 
 /* Encodes a request for a membership change, including its type byte. */
-void wire_put_change(struct buf *b, const struct wire_change *a)
+void wire_put_change(struct buf *b, const struct wire_change *change)
 {
     buf_put_u8(b, WIRE_CHANGE_REQUEST);
-    buf_put_u64(b, a->id);
-    buf_put_u64(b, a->timeout_ms);
-    buf_put_u8(b, a->kind);
-    buf_put_u8(b, (uint8_t)((a->force ? 1 : 0) | (a->cancel ? 2 : 0)));
-    buf_put_span(b, a->address);
-    buf_put_span(b, a->other);
+    buf_put_u64(b, change->id);
+    buf_put_u64(b, change->timeout_ms);
+    buf_put_u8(b, change->kind);
+    buf_put_u8(b, (uint8_t)((change->force ? 1 : 0) | (change->cancel ? 2 : 0)));
+    buf_put_span(b, change->address);
+    buf_put_span(b, change->other);
 }
 
 /* Decodes a request for a membership change after its type byte. Returns 0 or ERR_CORRUPT. */
-int wire_get_change(struct reader *r, struct wire_change *a)
+int wire_get_change(struct reader *r, struct wire_change *change)
 {
-    a->id = reader_u64(r);
-    a->timeout_ms = reader_u64(r);
-    a->kind = reader_u8(r);
+    change->id = reader_u64(r);
+    change->timeout_ms = reader_u64(r);
+    change->kind = reader_u8(r);
     uint8_t flags = reader_u8(r);
-    a->force = (flags & 1) != 0;
-    a->cancel = (flags & 2) != 0;
-    a->address = reader_bytes(r);
-    a->other = reader_bytes(r);
-    bool fits = a->address.len <= ADDRESS_BYTES_MAX && a->other.len <= ADDRESS_BYTES_MAX;
-    return !r->failed && reader_left(r) == 0 && fits && a->id != 0 ? 0 : ERR_CORRUPT;
+    change->force = (flags & 1) != 0;
+    change->cancel = (flags & 2) != 0;
+    change->address = reader_bytes(r);
+    change->other = reader_bytes(r);
+    bool fits = change->address.len <= ADDRESS_BYTES_MAX && change->other.len <= ADDRESS_BYTES_MAX;
+    return !r->failed && reader_left(r) == 0 && fits && change->id != 0 ? 0 : ERR_CORRUPT;
 }
 
 /* Encodes a progress report on a membership change, including its type byte. */

@@ -80,8 +80,8 @@ void wire_put_hello(struct buf *b, const struct wire_hello *h);
 int wire_get_hello(struct reader *r, struct wire_hello *h);
 void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s);
 int wire_get_snapshot(struct reader *r, struct wire_snapshot *s);
-void wire_put_change(struct buf *b, const struct wire_change *a);
-int wire_get_change(struct reader *r, struct wire_change *a);
+void wire_put_change(struct buf *b, const struct wire_change *change);
+int wire_get_change(struct reader *r, struct wire_change *change);
 void wire_put_change_state(struct buf *b, const struct wire_change_state *s);
 int wire_get_change_state(struct reader *r, struct wire_change_state *s);
 /* Encodes a frame that consists of its kind and `n` 64-bit words, at most three. */
