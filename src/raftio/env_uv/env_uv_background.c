@@ -90,7 +90,7 @@ void env_uv_background_run(struct env_job *job)
 /* Interpolates linearly between the values for an idle and a busy node, according to the load. */
 static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t load)
 {
-    uint64_t all = BUSY_PERMILLE - IDLE_PERMILLE;
+    uint64_t range = BUSY_PERMILLE - IDLE_PERMILLE;
     if (load <= IDLE_PERMILLE) {
         return idle_value;
     }
@@ -98,7 +98,7 @@ static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t l
         return busy_value;
     }
     uint64_t part = load - IDLE_PERMILLE;
-    return (idle_value * (all - part) + busy_value * part) / all;
+    return (idle_value * (range - part) + busy_value * part) / range;
 }
 
 /* Returns how long a background job works between pauses: from 0.4 ms on an idle node down to 0.1

@@ -561,7 +561,7 @@ void journal_continue_close(struct journal *j)
 }
 
 /* Stops the periodic tick of a closing journal, and continues writing and closing. */
-static void close_later(void *arg)
+static void on_deferred_close(void *arg)
 {
     struct journal *j = arg;
     j->env->ops->timer_stop(j->timer);
@@ -577,6 +577,6 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
     j->close_arg = arg;
     /* Defer the close, because the caller may be inside one of the journal's callbacks. */
     j->env->ops->undefer(j->env, &j->pump);
-    j->pump.cb = close_later;
+    j->pump.cb = on_deferred_close;
     pump_later(j);
 }

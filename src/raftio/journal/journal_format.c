@@ -54,7 +54,7 @@ bool bytes_are_zero(const uint8_t *p, size_t len)
 
 /* Starts encoding a file header or other fixed-size record of `len` bytes: zeroes it, and writes
  * its magic number and format version. */
-static void frame_begin(uint8_t *out, size_t len, const char magic[8])
+static void fixed_record_begin(uint8_t *out, size_t len, const char magic[8])
 {
     memset(out, 0, len);
     memcpy(out, magic, 8);
@@ -63,12 +63,15 @@ static void frame_begin(uint8_t *out, size_t len, const char magic[8])
 
 /* Finishes a file header or other fixed-size record by writing its checksum into its last 8
  * bytes. */
-static void frame_end(uint8_t *out, size_t len) { put64(out + len - 8, hash64(out, len - 8)); }
+static void fixed_record_end(uint8_t *out, size_t len)
+{
+    put64(out + len - 8, hash64(out, len - 8));
+}
 
 /* Checks the magic number, version and checksum of a file header or other fixed-size record. `len`
  * is its full size, and `have` is the number of bytes that could be read. */
-static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
-                                      const char magic[8])
+static enum format_status fixed_record_check(const uint8_t *p, size_t have, size_t len,
+                                             const char magic[8])
 {
     if (have < len) {
         return bytes_are_zero(p, have) ? FORMAT_BLANK : FORMAT_BAD;
@@ -92,18 +95,18 @@ static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
 void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h)
 {
-    frame_begin(out, SEGMENT_HEADER_BYTES, segment_magic);
+    fixed_record_begin(out, SEGMENT_HEADER_BYTES, segment_magic);
     put64(out + 16, node_id);
     put64(out + 24, h->number);
     put64(out + 32, h->first_index);
-    frame_end(out, SEGMENT_HEADER_BYTES);
+    fixed_record_end(out, SEGMENT_HEADER_BYTES);
 }
 
 /* Decodes the header of a log segment file. Returns FORMAT_FOREIGN if another node wrote it. */
 enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t node_id,
                                          struct segment_header *out)
 {
-    enum format_status s = frame_check(p, len, SEGMENT_HEADER_BYTES, segment_magic);
+    enum format_status s = fixed_record_check(p, len, SEGMENT_HEADER_BYTES, segment_magic);
     if (s != FORMAT_OK) {
         return s;
     }
@@ -179,12 +182,12 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s)
 {
-    frame_begin(out, SLOT_BYTES, slot_magic[kind]);
+    fixed_record_begin(out, SLOT_BYTES, slot_magic[kind]);
     put64(out + 16, node_id);
     put64(out + 24, s->sequence);
     put64(out + 32, s->a);
     put64(out + 40, s->b);
-    frame_end(out, SLOT_BYTES);
+    fixed_record_end(out, SLOT_BYTES);
 }
 
 /* Decodes the record of a vote file or of the file `mark`. Returns FORMAT_FOREIGN if another node
@@ -192,7 +195,7 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
 enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind, uint64_t node_id,
                                struct file_slot *out)
 {
-    enum format_status s = frame_check(p, len, SLOT_BYTES, slot_magic[kind]);
+    enum format_status s = fixed_record_check(p, len, SLOT_BYTES, slot_magic[kind]);
     if (s != FORMAT_OK) {
         return s;
     }
@@ -205,17 +208,17 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
 /* Encodes the identity file: the node ID, the cluster ID and the node's address. */
 void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity *id)
 {
-    frame_begin(out, IDENTITY_BYTES, identity_magic);
+    fixed_record_begin(out, IDENTITY_BYTES, identity_magic);
     put64(out + 16, id->node_id);
     put64(out + 24, id->cluster_id);
     memcpy(out + 32, id->address, strnlen(id->address, sizeof id->address - 1));
-    frame_end(out, IDENTITY_BYTES);
+    fixed_record_end(out, IDENTITY_BYTES);
 }
 
 /* Decodes the identity file. A blank file counts as damaged. */
 enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_identity *out)
 {
-    enum format_status s = frame_check(p, len, IDENTITY_BYTES, identity_magic);
+    enum format_status s = fixed_record_check(p, len, IDENTITY_BYTES, identity_magic);
     if (s == FORMAT_OK) {
         *out = (struct journal_identity){ .node_id = get64(p + 16), .cluster_id = get64(p + 24) };
         memcpy(out->address, p + 32, sizeof out->address - 1);
@@ -229,19 +232,19 @@ enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_
 void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, const void *meta)
 {
     uint8_t p[SNAPSHOT_HEADER_BYTES];
-    frame_begin(p, sizeof p, snapshot_magic);
+    fixed_record_begin(p, sizeof p, snapshot_magic);
     put32(p + 12, h->meta_len);
     put64(p + 16, h->index);
     put64(p + 24, h->term);
     put64(p + 32, hash64(meta, h->meta_len));
-    frame_end(p, sizeof p);
+    fixed_record_end(p, sizeof p);
     buf_put(out, p, sizeof p);
     buf_put(out, meta, h->meta_len);
 }
 
 enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct snapshot_header *out)
 {
-    enum format_status s = frame_check(p, len, SNAPSHOT_HEADER_BYTES, snapshot_magic);
+    enum format_status s = fixed_record_check(p, len, SNAPSHOT_HEADER_BYTES, snapshot_magic);
     if (s == FORMAT_OK) {
         *out = (struct snapshot_header){ .index = get64(p + 16),
                                          .term = get64(p + 24),

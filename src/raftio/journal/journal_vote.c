@@ -197,15 +197,15 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
 /* Overwrites a damaged or outdated vote file with the current vote. */
 static int repair_vote(struct slots *s, const char *dir, struct error *e)
 {
-    int other = s->vote_stale;
-    if (other < 0) {
+    int stale = s->vote_stale;
+    if (stale < 0) {
         return 0;
     }
     if (s->vote_bad >= 0) {
-        log_warn("%s/%s was damaged; repaired from %s", dir, vote_names[other], vote_names[!other]);
+        log_warn("%s/%s was damaged; repaired from %s", dir, vote_names[stale], vote_names[!stale]);
     }
     s->vote_bad = s->vote_stale = -1;
-    return write_slot(s, s->vote[other], 0, SLOT_VOTE, &s->current_vote, e);
+    return write_slot(s, s->vote[stale], 0, SLOT_VOTE, &s->current_vote, e);
 }
 
 /* Loads the position up to which the log has been synced (the durable mark). The file has two

@@ -130,14 +130,14 @@ static struct frame_cipher *create_cipher(const struct peer_conn *c, bool of_dia
 static bool create_ciphers(struct peer_conn *c)
 {
     uint8_t shared_secret[KEY_BYTES] = { 0 };
-    const struct span text = span_make((const char *)shared_secret, sizeof shared_secret);
-    bool secret = c->shared->feature_level >= TRANSPORT_SECRET_LEVEL &&
-                  c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;
+    const struct span secret_span = span_make((const char *)shared_secret, sizeof shared_secret);
+    bool encrypted = c->shared->feature_level >= TRANSPORT_SECRET_LEVEL &&
+                     c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;
     const uint8_t *peer_public_key =
         c->dialer ? c->answer : c->hello + TRANSPORT_MAGIC_BYTES + HEAD_BYTES;
-    if (!secret || crypto_shared_secret(c->private_key, peer_public_key, shared_secret)) {
-        c->cipher_out = create_cipher(c, c->dialer, secret ? &text : NULL);
-        c->cipher_in = create_cipher(c, !c->dialer, secret ? &text : NULL);
+    if (!encrypted || crypto_shared_secret(c->private_key, peer_public_key, shared_secret)) {
+        c->cipher_out = create_cipher(c, c->dialer, encrypted ? &secret_span : NULL);
+        c->cipher_in = create_cipher(c, !c->dialer, encrypted ? &secret_span : NULL);
     }
     crypto_wipe(shared_secret, sizeof shared_secret);
     crypto_wipe(c->private_key, sizeof c->private_key);

@@ -70,23 +70,24 @@ static void add_part_file(struct opening *o, const char *name)
 static void classify_file(void *arg, const char *name)
 {
     struct opening *o = arg;
-    uint64_t a, b;
+    uint64_t number, term;
     size_t len = strlen(name);
     if (strcmp(name, "identity") == 0) {
         o->has_identity = true;
-    } else if (parse_segment_name(name, &a)) {
-        add_segment_number(o, a);
-    } else if (snapshot_parse_name(name, &a, &b)) {
+    } else if (parse_segment_name(name, &number)) {
+        add_segment_number(o, number);
+    } else if (snapshot_parse_name(name, &number, &term)) {
         struct journal_recovery *r = o->rec;
-        if (o->inspection != NULL && !inspect_add_snapshot(o, a, b)) {
+        if (o->inspection != NULL && !inspect_add_snapshot(o, number, term)) {
             o->no_memory = true;
         }
         if (r->snapshots_count < JOURNAL_SNAPSHOTS_LISTED) {
-            r->snapshots[r->snapshots_count++] = (struct snapshot_id){ a, b };
+            r->snapshots[r->snapshots_count++] = (struct snapshot_id){ number, term };
         }
-        if (a > r->snapshot_index || (a == r->snapshot_index && b > r->snapshot_term)) {
-            r->snapshot_index = a;
-            r->snapshot_term = b;
+        if (number > r->snapshot_index ||
+            (number == r->snapshot_index && term > r->snapshot_term)) {
+            r->snapshot_index = number;
+            r->snapshot_term = term;
         }
     } else if (len > 5 && len < JOURNAL_NAME_BYTES && strcmp(name + len - 5, ".part") == 0) {
         add_part_file(o, name);

@@ -94,11 +94,11 @@ static struct snapshot_header snapshot_header_for(const struct backup_head *h)
 void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snapshot_trailer *t,
                        const void *data, size_t len)
 {
-    const struct snapshot_header frame = snapshot_header_for(h);
+    const struct snapshot_header header = snapshot_header_for(h);
     for (size_t at = 0; at < len;) {
         size_t part = len - at < SNAPSHOT_BLOCK_MAX ? len - at : SNAPSHOT_BLOCK_MAX;
         uint8_t head[SNAPSHOT_BLOCK_HEADER];
-        snapshot_block_encode(head, &frame, t->blocks, (const uint8_t *)data + at, part);
+        snapshot_block_encode(head, &header, t->blocks, (const uint8_t *)data + at, part);
         buf_put(out, head, sizeof head);
         buf_put(out, (const uint8_t *)data + at, part);
         t->blocks++;
@@ -111,9 +111,9 @@ void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snap
 void backup_put_trailer(struct buf *out, const struct backup_head *h,
                         const struct snapshot_trailer *t)
 {
-    const struct snapshot_header frame = snapshot_header_for(h);
+    const struct snapshot_header header = snapshot_header_for(h);
     uint8_t tail[SNAPSHOT_TRAILER_BYTES];
-    snapshot_trailer_encode(tail, &frame, t);
+    snapshot_trailer_encode(tail, &header, t);
     buf_put(out, tail, sizeof tail);
 }
 

@@ -17,28 +17,30 @@ struct import {
 };
 
 /* Appends the buffered bytes to the file, and empties the buffer. */
-static int write_out(struct import *m, struct error *e)
+static int write_out(struct import *import, struct error *e)
 {
-    int rc = m->out.failed ? error_set(e, ERR_NOMEM, "out of memory")
-                           : m->env->ops->file_write(m->file, m->at, m->out.data, m->out.len, e);
-    m->at += m->out.len;
-    buf_clear(&m->out);
+    int rc = import->out.failed
+                 ? error_set(e, ERR_NOMEM, "out of memory")
+                 : import->env->ops->file_write(import->file, import->at, import->out.data,
+                                                import->out.len, e);
+    import->at += import->out.len;
+    buf_clear(&import->out);
     return rc;
 }
 
 /* Writes snapshot data to the file as blocks with checksums. */
-static int put_blocks(struct import *m, const uint8_t *data, size_t len, struct error *e)
+static int put_blocks(struct import *import, const uint8_t *data, size_t len, struct error *e)
 {
     int rc = 0;
     for (size_t at = 0; at < len && rc == 0;) {
         size_t part = len - at < SNAPSHOT_BLOCK_MAX ? len - at : SNAPSHOT_BLOCK_MAX;
         uint8_t block[SNAPSHOT_BLOCK_HEADER];
-        snapshot_block_encode(block, &m->header, m->written.blocks, data + at, part);
-        buf_put(&m->out, block, sizeof block);
-        buf_put(&m->out, data + at, part);
-        rc = write_out(m, e);
-        m->written.blocks++;
-        m->written.bytes += part;
+        snapshot_block_encode(block, &import->header, import->written.blocks, data + at, part);
+        buf_put(&import->out, block, sizeof block);
+        buf_put(&import->out, data + at, part);
+        rc = write_out(import, e);
+        import->written.blocks++;
+        import->written.bytes += part;
         at += part;
     }
     return rc;
@@ -46,43 +48,43 @@ static int put_blocks(struct import *m, const uint8_t *data, size_t len, struct 
 
 /* Writes and syncs a whole snapshot file. It gets the data by calling `next` repeatedly, until a
  * call provides no bytes. */
-static int write_all(struct import *m, struct span meta, journal_import_next next, void *arg,
+static int write_all(struct import *import, struct span meta, journal_import_next next, void *arg,
                      struct error *e)
 {
     const uint8_t *data = NULL;
     size_t len = 1;
-    snapshot_header_encode(&m->out, &m->header, meta.data);
-    int rc = write_out(m, e);
+    snapshot_header_encode(&import->out, &import->header, meta.data);
+    int rc = write_out(import, e);
     while (rc == 0 && len > 0) {
         rc = next(arg, &data, &len, e);
         if (rc == 0) {
-            rc = put_blocks(m, data, len, e);
+            rc = put_blocks(import, data, len, e);
         }
     }
     if (rc == 0) {
         uint8_t trailer[SNAPSHOT_TRAILER_BYTES];
-        snapshot_trailer_encode(trailer, &m->header, &m->written);
-        buf_put(&m->out, trailer, sizeof trailer);
-        rc = write_out(m, e);
+        snapshot_trailer_encode(trailer, &import->header, &import->written);
+        buf_put(&import->out, trailer, sizeof trailer);
+        rc = write_out(import, e);
     }
-    return rc != 0 ? rc : m->env->ops->file_sync(m->file, e);
+    return rc != 0 ? rc : import->env->ops->file_sync(import->file, e);
 }
 
 int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, struct span meta,
                             journal_import_next next, void *arg, struct error *e)
 {
     const struct env_ops *ops = j->env->ops;
-    struct import m = {
+    struct import import = {
         .env = j->env, .header = { .index = index, .term = term, .meta_len = (uint32_t)meta.len }
     };
     char *path = snapshot_path(j->dir, index, term), *part = journal_path(j->dir, "import.part");
     int rc = path == NULL || part == NULL ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     if (rc == 0) {
-        rc = ops->file_open(j->env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &m.file, e);
+        rc = ops->file_open(j->env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &import.file, e);
     }
     if (rc == 0) {
-        rc = write_all(&m, meta, next, arg, e);
-        ops->file_close(m.file);
+        rc = write_all(&import, meta, next, arg, e);
+        ops->file_close(import.file);
         if (rc == 0) {
             rc = ops->rename(j->env, part, path, e);
         }
@@ -93,7 +95,7 @@ int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, st
             (void)ops->remove(j->env, part, NULL);
         }
     }
-    buf_free(&m.out);
+    buf_free(&import.out);
     mem_free(path);
     mem_free(part);
     return rc;

@@ -85,8 +85,8 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
                 ? "the snapshot's format version is not supported by this version of usher"
                 : "the snapshot's header is damaged");
     }
-    uint64_t frame = sizeof head + r->header.meta_len + sizeof tail;
-    if (size < frame) {
+    uint64_t overhead = sizeof head + r->header.meta_len + sizeof tail;
+    if (size < overhead) {
         return journal_corrupt(e, r->path, size, "the snapshot is truncated");
     }
     buf_clear(meta);
@@ -105,7 +105,7 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
     if (!snapshot_meta_ok(head, meta->data, meta->len)) {
         return journal_corrupt(e, r->path, sizeof head, "the snapshot's configuration is damaged");
     }
-    uint64_t body = size - frame;
+    uint64_t body = size - overhead;
     if (snapshot_trailer_decode(tail, sizeof tail, &r->header, &r->trailer) != FORMAT_OK ||
         r->trailer.bytes > body ||
         r->trailer.blocks != (body - r->trailer.bytes) / SNAPSHOT_BLOCK_HEADER ||
