@@ -70,11 +70,11 @@ const char *offer_field_name(enum offer_kind kind) { return offers[kind].field; 
 
 /* Returns the position just after the first occurrence of `prefix` in `hint`, or NULL. The match
  * must start at a word boundary, so "possible: " is not found in "impossible: ". */
-static const char *find_form(struct span hint, const char *form)
+static const char *find_after_prefix(struct span hint, const char *prefix)
 {
-    size_t len = strlen(form);
+    size_t len = strlen(prefix);
     for (size_t i = 0; i + len <= hint.len; i++) {
-        if (memcmp(hint.data + i, form, len) == 0 &&
+        if (memcmp(hint.data + i, prefix, len) == 0 &&
             (i == 0 || !isalpha((unsigned char)hint.data[i - 1]))) {
             return hint.data + i + len;
         }
@@ -86,7 +86,7 @@ static const char *find_form(struct span hint, const char *form)
  * those seats to `fields` as a JSON array member and returns true. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint)
 {
-    const char *p = find_form(hint, offers[kind].form);
+    const char *p = find_after_prefix(hint, offers[kind].form);
     if (p == NULL) {
         return false;
     }

@@ -66,13 +66,14 @@ static bool flag_member(lua_State *L, int t, const char *name)
 }
 
 /* Raises an error if the table at `t` has a key that is neither in `names` nor an integer from 1 to
- * `places`. This catches misspelled keys. The message starts with `what`. */
-static void check_keys(lua_State *L, int t, const char *const *names, lua_Integer places,
+ * `positions`. This catches misspelled keys. The message starts with `what`. */
+static void check_keys(lua_State *L, int t, const char *const *names, lua_Integer positions,
                        const char *what)
 {
     lua_pushnil(L);
     for (; lua_next(L, t); lua_pop(L, 1)) {
-        if (lua_isinteger(L, -2) && lua_tointeger(L, -2) >= 1 && lua_tointeger(L, -2) <= places) {
+        if (lua_isinteger(L, -2) && lua_tointeger(L, -2) >= 1 &&
+            lua_tointeger(L, -2) <= positions) {
             continue;
         }
         if (lua_type(L, -2) != LUA_TSTRING) {
@@ -116,7 +117,7 @@ static void text_list(lua_State *L, int list, char ***to, const char *what)
 
 /* Reads the string field `name` of the table at `t`, and returns the enum value that `parse` gives
  * for it. Returns `otherwise` if the field is absent. Raises an error if `parse` returns -1. */
-static int word_member(lua_State *L, int t, const char *name, int (*parse)(struct span),
+static int enum_member(lua_State *L, int t, const char *name, int (*parse)(struct span),
                        int otherwise)
 {
     int value = otherwise;
@@ -133,7 +134,7 @@ static int word_member(lua_State *L, int t, const char *name, int (*parse)(struc
 }
 
 /* Returns the read consistency level that `s` names, or -1. */
-static int read_parse(struct span s)
+static int consistency_parse(struct span s)
 {
     if (span_is(s, "local")) {
         return READ_LOCAL;
@@ -465,7 +466,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
     guest->customer = text_member(L, t, "customer");
     guest->order = text_member(L, t, "order");
     guest->contact = text_member(L, t, "contact");
-    guest->access = word_member(L, t, "access", access_parse, ACCESS_CLIENT);
+    guest->access = enum_member(L, t, "access", access_parse, ACCESS_CLIENT);
     guest->held = flag_member(L, t, "held");
     guest->reserves = flag_member(L, t, "reserves");
     guest->books = flag_member(L, t, "books");
@@ -485,7 +486,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
 
 /* Returns a heap copy of the field `name` of the table at index 1, or a copy of `otherwise` if the
  * field is absent. Never returns NULL. */
-static char *text_or(lua_State *L, const char *name, const char *otherwise)
+static char *text_member_or_default(lua_State *L, const char *name, const char *otherwise)
 {
     char *text = text_member(L, 1, name);
     if (text == NULL) {
@@ -511,7 +512,7 @@ static void read_strings(lua_State *L, struct command_def *def)
                       "args = { { \"name\", \"type\", complete = ... } }");
     }
     check_keys(L, 1, keys, 0, "");
-    def->group = text_or(L, "group", "other");
+    def->group = text_member_or_default(L, "group", "other");
     def->summary = text_member(L, 1, "summary");
     def->example = text_member(L, 1, "example");
     if (def->name == NULL) {
@@ -606,17 +607,17 @@ static int read_protected(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     read_strings(L, def);
     read_reference(L, def);
-    def->kind = word_member(L, 1, "kind", kind_parse, r->kind);
+    def->kind = enum_member(L, 1, "kind", kind_parse, r->kind);
     if (def->kind != r->kind) {
         return luaL_error(L, "only commands of kind '%s' can be defined here",
                           r->kind == COMMAND_NODE ? "node" : "transaction");
     }
-    def->access = word_member(L, 1, "access", access_parse, ACCESS_CLIENT);
-    def->staff_role = word_member(L, 1, "staff_role", staff_role_parse, STAFF_UNSET);
+    def->access = enum_member(L, 1, "access", access_parse, ACCESS_CLIENT);
+    def->staff_role = enum_member(L, 1, "staff_role", staff_role_parse, STAFF_UNSET);
     if (def->access == ACCESS_PUBLIC && def->staff_role > STAFF_DOOR) {
         return luaL_error(L, "'staff_role' cannot restrict a command with access 'public'");
     }
-    def->read = word_member(L, 1, "read", read_parse, READ_NONE);
+    def->read = enum_member(L, 1, "read", consistency_parse, READ_NONE);
     def->args = mem_zalloc(ARGS_MAX * sizeof(*def->args));
     if (def->args == NULL) {
         return luaL_error(L, "out of memory");

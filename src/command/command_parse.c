@@ -176,7 +176,7 @@ static int unknown_option(struct parse *p, struct span name)
 
 /* Returns ERR_BADARG if the flag `name`, which takes no value, was written as --name=VALUE.
  * `inlined` is the text after '=', and its data is NULL if there is none. */
-static int no_value(struct parse *p, struct span name, struct span inlined)
+static int reject_inline_value(struct parse *p, struct span name, struct span inlined)
 {
     if (inlined.data == NULL) {
         return 0;
@@ -195,7 +195,7 @@ bool command_names_request(struct span word)
 }
 
 /* Parses --request, the idempotency key. `inlined` is the text after '=', if any. */
-static int request_option(struct parse *p, struct span inlined)
+static int parse_request_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
     int rc = option_value(p, span_of("request"), inlined, &value);
@@ -216,7 +216,7 @@ static int request_option(struct parse *p, struct span inlined)
 
 /* Parses --min-index, and keeps it in the encoded arguments. `inlined` is the text after '=', if
  * any. */
-static int min_index_option(struct parse *p, struct span inlined)
+static int parse_min_index_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
     int64_t n;
@@ -242,14 +242,14 @@ static int min_index_option(struct parse *p, struct span inlined)
 
 /* Parses an option that all commands share, such as --request or --dry-run. Sets *known to false if
  * `name` is not a shared option. `inlined` is the text after '=', if any. */
-static int common_option(struct parse *p, struct span name, struct span inlined, bool *known)
+static int parse_common_option(struct parse *p, struct span name, struct span inlined, bool *known)
 {
     const struct command_def *def = p->def;
     bool local = name_is(name, "local"), linearizable = name_is(name, "linearizable");
     bool dry_run = name_is(name, "dry-run"), min_index = name_is(name, "min-index");
     *known = true;
     if (name_is(name, "request")) {
-        return request_option(p, inlined);
+        return parse_request_option(p, inlined);
     }
     if (dry_run && def->kind != COMMAND_TRANSACTION) {
         error_set(p->e, ERR_BADARG, "'%s' does not support --dry-run", def->name);
@@ -262,7 +262,7 @@ static int common_option(struct parse *p, struct span name, struct span inlined,
         return add_usage(p, ERR_BADARG);
     }
     if (min_index) {
-        return min_index_option(p, inlined);
+        return parse_min_index_option(p, inlined);
     }
     if (!dry_run && !local && !linearizable) {
         *known = false;
@@ -275,7 +275,7 @@ static int common_option(struct parse *p, struct span name, struct span inlined,
         p->call->any_age = local;
     }
     put_word(p, p->argv[p->at]);
-    return no_value(p, name, inlined);
+    return reject_inline_value(p, name, inlined);
 }
 
 static const struct arg_def *find_option(const struct parse *p, struct span name)
@@ -289,7 +289,7 @@ static const struct arg_def *find_option(const struct parse *p, struct span name
 }
 
 /* Parses an option that the command itself defines. `inlined` is the text after '=', if any. */
-static int own_option(struct parse *p, const struct arg_def *def, struct span inlined)
+static int parse_command_option(struct parse *p, const struct arg_def *def, struct span inlined)
 {
     struct span word = p->argv[p->at];
     struct span text = span_make("true", 4);
@@ -327,10 +327,10 @@ static int take_option(struct parse *p)
     }
     const struct arg_def *def = find_option(p, name);
     if (def != NULL) {
-        return own_option(p, def, inlined);
+        return parse_command_option(p, def, inlined);
     }
     bool known;
-    int rc = common_option(p, name, inlined, &known);
+    int rc = parse_common_option(p, name, inlined, &known);
     return known ? rc : unknown_option(p, name);
 }
 
@@ -471,14 +471,14 @@ static int reserve_memory(struct parse *p, size_t bytes)
 {
     struct call *c = p->call;
     p->values_cap = p->argc + p->def->args_count;
-    size_t cells = p->values_cap + p->argc;
-    size_t words = bytes + strlen(p->def->name) + 32;
-    if (!buf_reserve(&c->arena, cells * sizeof(struct call_value)) ||
-        !buf_reserve(&c->argv, words)) {
+    size_t arena_values = p->values_cap + p->argc;
+    size_t argv_bytes = bytes + strlen(p->def->name) + 32;
+    if (!buf_reserve(&c->arena, arena_values * sizeof(struct call_value)) ||
+        !buf_reserve(&c->argv, argv_bytes)) {
         (void)error_set(p->e, ERR_NOMEM, "out of memory");
         return ERR_NOMEM;
     }
-    c->arena.len = cells * sizeof(struct call_value);
+    c->arena.len = arena_values * sizeof(struct call_value);
     c->values = (struct call_value *)(void *)c->arena.data;
     p->options = c->values + p->values_cap;
     c->argv.len = 2;

@@ -180,7 +180,7 @@ static void slot_put(struct registry *r, const char *name, const struct command_
 }
 
 /* Returns how many names a command has, including its aliases. */
-static size_t names_of(const struct command_def *def)
+static size_t count_names(const struct command_def *def)
 {
     size_t n = 1;
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
@@ -209,11 +209,11 @@ static int compare_registered(const void *a, const void *b)
 
 /* Adds a command and its unused aliases to the hash table, or marks it as hidden if its name is
  * taken. */
-static void show_unless_taken(struct registry *r, struct registered *one)
+static void show_unless_taken(struct registry *r, struct registered *entry)
 {
-    const struct command_def *def = one->def;
-    one->hidden = registry_find(r, span_of(def->name)) != NULL;
-    if (one->hidden) {
+    const struct command_def *def = entry->def;
+    entry->hidden = registry_find(r, span_of(def->name)) != NULL;
+    if (entry->hidden) {
         return;
     }
     r->visible_count++;
@@ -294,7 +294,7 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
         bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
         return newest ? RANK_NEWEST : RANK_YIELDS;
     }
-    bool copy = def->since == NULL && replaced != NULL && names_of(def) == 1;
+    bool copy = def->since == NULL && replaced != NULL && count_names(def) == 1;
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
@@ -318,7 +318,7 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
  * kept in entry->replaced, and otherwise it is freed. If the new command declares no response type,
  * it inherits the old one, so that the OpenAPI document still describes the response. Returns
  * false, with nothing changed, if memory runs out. */
-static bool take_over(struct registered *entry, const struct registered *old)
+static bool prepare_replacement(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;
     if (entry->def->response == NULL && response != NULL) {
@@ -370,12 +370,13 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    size_t names = names_of(def), slots_count;
+    size_t names = count_names(def), slots_count;
     for (size_t i = 0; i < r->count; i++) {
-        names += names_of(r->defs[i].def);
+        names += count_names(r->defs[i].def);
     }
     struct registry_slot *slots = slots_new(names, &slots_count);
-    if (slots == NULL || !reserve_entry(r) || (replaces && !take_over(&entry, &r->defs[at]))) {
+    if (slots == NULL || !reserve_entry(r) ||
+        (replaces && !prepare_replacement(&entry, &r->defs[at]))) {
         mem_free(slots);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
