@@ -131,26 +131,26 @@ int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *
 
 /* ---- Calls -------------------------------------------------------------------------------- */
 
-static void queued_call_free(struct queued_call *w)
+static void queued_call_free(struct queued_call *call)
 {
-    mem_free(w->argv);
-    mem_free(w->bytes);
-    mem_free(w);
+    mem_free(call->argv);
+    mem_free(call->bytes);
+    mem_free(call);
 }
 
 /* Passes a call's JSON result or error text to its callback, and frees the call. */
-static void complete_call(struct queued_call *w, const struct answer *a)
+static void complete_call(struct queued_call *call, const struct answer *a)
 {
     char line[USHER_ERROR_BYTES];
     if (a->code == 0) {
         char *text = mem_strndup(a->json.data, a->json.len);
-        w->callback(w->arg, 1, text != NULL ? text : "", text != NULL ? a->json.len : 0);
+        call->callback(call->arg, 1, text != NULL ? text : "", text != NULL ? a->json.len : 0);
         mem_free(text);
     } else {
         size_t len = error_format(a->error, line, sizeof line);
-        w->callback(w->arg, 0, line, len);
+        call->callback(call->arg, 0, line, len);
     }
-    queued_call_free(w);
+    queued_call_free(call);
 }
 
 static void on_response(struct request *r, const struct answer *a) { complete_call(r->arg, a); }
@@ -169,9 +169,9 @@ static struct queued_call *take_calls(struct usher_node *u)
 static void on_wake(uv_async_t *handle)
 {
     struct usher_node *u = handle->data;
-    for (struct queued_call *w = take_calls(u), *next; w != NULL; w = next) {
-        next = w->next;
-        service_submit(node_service(u->node), &w->request);
+    for (struct queued_call *call = take_calls(u), *next; call != NULL; call = next) {
+        next = call->next;
+        service_submit(node_service(u->node), &call->request);
     }
     lock_calls(u);
     bool stop = u->stop;
@@ -185,51 +185,51 @@ static void on_wake(uv_async_t *handle)
  * out. */
 static struct queued_call *call_new(struct usher_node *u, size_t count, const char *const *words)
 {
-    struct queued_call *w = mem_zalloc(sizeof *w);
+    struct queued_call *call = mem_zalloc(sizeof *call);
     size_t bytes = 1;
     for (size_t i = 0; i < count; i++) {
         bytes += strlen(words[i]);
     }
-    if (w == NULL || (w->argv = mem_zalloc((count + 1) * sizeof *w->argv)) == NULL ||
-        (w->bytes = mem_zalloc(bytes)) == NULL) {
-        if (w != NULL) {
-            queued_call_free(w);
+    if (call == NULL || (call->argv = mem_zalloc((count + 1) * sizeof *call->argv)) == NULL ||
+        (call->bytes = mem_zalloc(bytes)) == NULL) {
+        if (call != NULL) {
+            queued_call_free(call);
         }
         return NULL;
     }
-    char *at = w->bytes;
+    char *at = call->bytes;
     for (size_t i = 0; i < count; i++) {
-        w->argv[i] = span_make(at, strlen(words[i]));
-        memcpy(at, words[i], w->argv[i].len);
-        at += w->argv[i].len;
+        call->argv[i] = span_make(at, strlen(words[i]));
+        memcpy(at, words[i], call->argv[i].len);
+        at += call->argv[i].len;
     }
-    w->node = u;
-    w->request = (struct request){ .argv = w->argv,
-                                   .argc = count,
-                                   .seen_index = &u->seen_index,
-                                   .user = { .name = span_make("", 0), .access = ACCESS_ADMIN },
-                                   .cb = on_response,
-                                   .arg = w };
-    return w;
+    call->node = u;
+    call->request = (struct request){ .argv = call->argv,
+                                      .argc = count,
+                                      .seen_index = &u->seen_index,
+                                      .user = { .name = span_make("", 0), .access = ACCESS_ADMIN },
+                                      .cb = on_response,
+                                      .arg = call };
+    return call;
 }
 
 /* Queues a call and wakes the event loop. If the node is not running, frees the call and returns
  * -1. */
-static int submit_call(struct usher_node *u, struct queued_call *w, usher_answer callback,
+static int submit_call(struct usher_node *u, struct queued_call *call, usher_answer callback,
                        void *arg)
 {
-    w->callback = callback;
-    w->arg = arg;
+    call->callback = callback;
+    call->arg = arg;
     lock_calls(u);
     bool runs = u->lifecycle == NODE_RUNNING && !u->stop;
     if (runs) {
-        QUEUE_PUSH(&u->calls, w, next);
+        QUEUE_PUSH(&u->calls, call, next);
         /* The lock keeps the node from closing this handle during the call. */
         (void)uv_async_send(&u->wake);
     }
     unlock_calls(u);
     if (!runs) {
-        queued_call_free(w);
+        queued_call_free(call);
     }
     return runs ? 0 : -1;
 }
@@ -239,8 +239,8 @@ static int submit_call(struct usher_node *u, struct queued_call *w, usher_answer
 int usher_call(struct usher_node *u, size_t count, const char *const *words, usher_answer callback,
                void *arg)
 {
-    struct queued_call *w = u != NULL && count > 0 ? call_new(u, count, words) : NULL;
-    return w != NULL ? submit_call(u, w, callback, arg) : -1;
+    struct queued_call *call = u != NULL && count > 0 ? call_new(u, count, words) : NULL;
+    return call != NULL ? submit_call(u, call, callback, arg) : -1;
 }
 
 /* ---- Readiness ------------------------------------------------------------------------------- */
@@ -309,12 +309,12 @@ static void usher_free(struct usher_node *u)
  * path is too long. */
 static bool choose_dir(struct usher_node *u, const char *data, const char *address)
 {
-    const char *all = u->config.data != NULL ? u->config.data : "data";
+    const char *root = u->config.data != NULL ? u->config.data : "data";
     int n;
     if (data != NULL) {
         n = snprintf(u->dir, sizeof u->dir, "%s", data);
     } else {
-        n = snprintf(u->dir, sizeof u->dir, "%s/%s/%s", all, u->config.profile, address);
+        n = snprintf(u->dir, sizeof u->dir, "%s/%s/%s", root, u->config.profile, address);
     }
     return n >= 0 && (size_t)n < sizeof u->dir;
 }
@@ -366,12 +366,12 @@ static void close_calls(struct usher_node *u)
     lock_calls(u);
     u->lifecycle = NODE_ENDING;
     unlock_calls(u);
-    for (struct queued_call *w = take_calls(u), *next; w != NULL; w = next) {
+    for (struct queued_call *call = take_calls(u), *next; call != NULL; call = next) {
         struct error e;
-        next = w->next;
+        next = call->next;
         (void)error_set(&e, ERR_NOTREADY, "this node is stopping; nothing was done");
         error_hint(&e, "use another node");
-        complete_call(w, &(struct answer){ .code = e.code, .error = &e });
+        complete_call(call, &(struct answer){ .code = e.code, .error = &e });
     }
 }
 

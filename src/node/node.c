@@ -135,7 +135,7 @@ static void on_drain_timeout(uv_timer_t *timer) { close_clients(timer->data); }
 
 /* Counts one of the two parallel shutdown steps as finished: the leadership transfer or the
  * scripts' `stop` hooks. Once both have finished, starts draining the client connections. */
-static void stop_step(struct node *n)
+static void finish_stop_step(struct node *n)
 {
     if (--n->stop_waits == 0) {
         (void)uv_timer_start(&n->drain, on_drain_timeout, DRAIN_MS, 0);
@@ -143,14 +143,14 @@ static void stop_step(struct node *n)
     }
 }
 
-static void scripts_stopped(void *arg) { stop_step(arg); }
+static void scripts_stopped(void *arg) { finish_stop_step(arg); }
 
 static void on_leadership_transferred(void *arg, int status)
 {
     if (status != 0) {
         log_info("the leadership transfer failed; the other nodes will elect a leader");
     }
-    stop_step(arg);
+    finish_stop_step(arg);
 }
 
 static bool should_transfer_leadership(struct node *n)
@@ -521,7 +521,7 @@ static void close_handle(uv_handle_t *handle, void *arg)
 }
 
 /* Clears the node's pointer to the listener, which has closed after a failed start. */
-static void note_closed(void *arg)
+static void forget_listener(void *arg)
 {
     struct node *n = arg;
     n->listener = NULL;
@@ -543,7 +543,7 @@ static void close_node_handle(uv_handle_t *handle, void *arg)
 static void finish_jobs(struct node *n)
 {
     if (n->listener != NULL) {
-        listener_close(n->listener, note_closed, n);
+        listener_close(n->listener, forget_listener, n);
     } else if (n->tls != NULL) {
         tls_close(n->tls, ignore_close, NULL);
     }
