@@ -107,7 +107,7 @@ static int run_local(int argc, char **argv)
 
 /* Sends the command to the cluster if the cluster defines a command with that name. Otherwise runs
  * the built-in command of that name on this machine. */
-static int run_own_or_local(const struct console_options *co, int argc, char **argv)
+static int run_in_cluster_or_locally(const struct console_options *co, int argc, char **argv)
 {
     return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv) : run_local(argc, argv);
 }
@@ -301,11 +301,11 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (folder_is_command(name, o->argv[0])) {
         return name != word || strcmp(name, "policy") == 0
                    ? folder_main(name, o->argc, o->argv)
-                   : command_program(o, run_own_or_local, word);
+                   : command_program(o, run_in_cluster_or_locally, word);
     }
     if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
         bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
-        return name == word && names_cluster ? command_program(o, run_own_or_local, word)
+        return name == word && names_cluster ? command_program(o, run_in_cluster_or_locally, word)
                                              : plugin_main(NULL, o->argc, o->argv);
     }
     if (strcmp(word, "policy") == 0 && policy_is_local(o->argc, o->argv)) {
