@@ -35,6 +35,8 @@ unsigned address_split(const char *address, char *host, size_t cap, char port[AD
     return value;
 }
 
+/* Returns the numeric address to try if the lookup of `host` fails, or NULL if there is none. A
+ * minimal container may have no /etc/hosts to resolve "localhost". */
 const char *address_fallback(const char *host)
 {
     return strcasecmp(host, "localhost") == 0 ? "127.0.0.1" : NULL;

@@ -13,9 +13,9 @@ const struct embed_file *embed_find(const char *name)
     return NULL;
 }
 
-/* Advances *path past a leading "./" and "lua/", and returns its length without trailing
- * slashes. */
-static size_t take_below_lua(const char **path)
+/* Removes a leading "./" and "lua/" from *path. Returns the length of the rest, not counting
+ * trailing slashes. */
+static size_t strip_lua_folder(const char **path)
 {
     const char *at = strncmp(*path, "./", 2) == 0 ? *path + 2 : *path;
     *path = strncmp(at, "lua/", 4) == 0 ? at + 4 : at;
@@ -26,9 +26,11 @@ static size_t take_below_lua(const char **path)
     return len;
 }
 
+/* Returns the built-in Lua file for a path in the source tree, such as "lua/hooks/mirror.lua", or
+ * NULL. */
 const struct embed_file *embed_find_path(const char *path)
 {
-    size_t len = take_below_lua(&path);
+    size_t len = strip_lua_folder(&path);
     len -= len > 4 && strncmp(path + len - 4, ".lua", 4) == 0 ? 4 : 0;
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (strlen(f->name) == len && strncmp(f->name, path, len) == 0) {
@@ -42,7 +44,7 @@ const struct embed_file *embed_find_path(const char *path)
  * length of the folder's prefix in the file's name, including the slash. */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
-    size_t len = take_below_lua(&path);
+    size_t len = strip_lua_folder(&path);
     for (const struct embed_file *f = embed_files; f->name != NULL && len > 0; f++) {
         if (strncmp(f->name, path, len) == 0 && f->name[len] == '/') {
             *name_len = len + 1;
@@ -52,6 +54,8 @@ const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
     return NULL;
 }
 
+/* Returns the current name of a built-in Lua file that had this name in an earlier release, or
+ * `name` itself if no file was renamed from it. */
 const char *embed_present_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {
@@ -62,6 +66,8 @@ const char *embed_present_name(const char *name)
     return name;
 }
 
+/* Returns the name that a built-in Lua file had in an earlier release, or NULL if it was not
+ * renamed. */
 const char *embed_former_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {

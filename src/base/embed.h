@@ -17,14 +17,15 @@ struct embed_rename {
 };
 
 extern const struct embed_file embed_files[]; /* Sorted by name. The last entry's name is NULL. */
-extern const struct embed_rename embed_renames[]; /* The last entry's `former` is NULL. */
+/* The built-in Lua files that were renamed. The list ends with an entry whose `former` is NULL. */
+extern const struct embed_rename embed_renames[];
 
 const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
-/* These find a built-in file or folder by its path in the source tree, such as
- * "lua/hooks/mirror.lua", so that such paths also work with an installed binary. They return NULL
+/* These functions find a built-in Lua file or folder by its path in the source tree, such as
+ * "lua/hooks/mirror.lua". Such paths therefore also work with an installed binary. They return NULL
  * if the path does not exist. For a folder, the result is its first file, and the other files
- * follow in embed_files. */
+ * follow it in embed_files. */
 const struct embed_file *embed_find_path(const char *path);
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 

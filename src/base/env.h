@@ -45,14 +45,15 @@ struct env_job {
     void (*run)(struct env_job *job);
     void (*done)(struct env_job *job); /* Runs on the event loop, exactly once. */
     void *arg;
-    /* Requests are waiting for this job, so the implementation may give it its own thread. */
+    /* True if requests are waiting for this job. The implementation may then give it its own
+     * thread. */
     bool urgent;
     /* The job is long and no request waits for it, so it has the lowest priority. Its `run`
      * function must call env_ops.rest() often. */
     bool background;
-    /* An optional description of the job's work. If it is set, `run` must do nothing but perform
-     * this write and store its result, so the implementation may perform the write itself instead
-     * of calling `run`. */
+    /* Optional. If the job only performs one durable write, this describes that write. `run` must
+     * then do nothing but perform it and store its result. The implementation may skip `run` and
+     * perform the write itself. */
     struct env_write *write;
     struct env_job *next; /* This and the following members belong to the implementation. */
     void *naps;
@@ -66,9 +67,10 @@ struct env_job {
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
-    /* If true, the callback may be postponed until the other deferred callbacks have run and the
-     * iteration has sent its data and started its jobs. Disks and followers can then work while
-     * clients get their responses. */
+    /* If true, this callback may run last in the event loop iteration: after the other deferred
+     * callbacks, and after the iteration's network writes and jobs have been started. Disks and
+     * followers can then already work while this callback runs, for example to send responses to
+     * clients. */
     bool late;
     struct env_defer *next;
     bool pending;
@@ -80,7 +82,8 @@ enum env_open {
     ENV_CREATE = 4,    /* Creates the file if it does not exist. */
     ENV_EXCLUSIVE = 8, /* With ENV_CREATE, fails if the file exists. */
     ENV_TRUNCATE = 16,
-    /* Opens the file for use with struct env_write. Synced data does not stay in the page cache. */
+    /* Opens the file for direct, durable writes (struct env_write). Synced data does not stay in
+     * the page cache. */
     ENV_DIRECT = 32,
 };
 
@@ -119,14 +122,14 @@ struct env_ops {
      * before the loop starts. undefer() cancels a pending callback. */
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
-    /* Hints that an event is expected soon, so the loop should poll instead of sleeping until the
+    /* Hints that I/O is expected soon, so the event loop should poll instead of sleeping until the
      * monotonic time `until_ns`. If it is called several times, the latest time applies. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
     /* Starts a job on a worker thread. Jobs run concurrently and finish in any order. */
     void (*job)(struct env *env, struct env_job *job);
-    /* Pauses a background job if it has run long enough. The job's `run` calls this after every few
-     * dozen microseconds of work. */
+    /* Lets a low-priority job sleep briefly if it has worked long enough, so that it does not slow
+     * down requests. The job's `run` function should call this every few dozen microseconds. */
     void (*rest)(struct env *env, struct env_job *job);
 
     /* The file functions block. They return 0, ERR_IO, ERR_NOSPACE, ERR_NOTFOUND, ERR_NOPERM or

@@ -25,6 +25,9 @@ static void translate(char *key, const char *from, const char *to)
     }
 }
 
+/* Creates the key with which a link lets a browser act as the guest `customer`. It is the base64url
+ * form of the binary customer ID, followed by the start of an HMAC under `secret`. Returns false if
+ * `secret` is empty or the customer is not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
 {
     unsigned char raw[ID_BYTES + EVP_MAX_MD_SIZE] = { 0 };
@@ -50,6 +53,8 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
     return true;
 }
 
+/* Extracts the customer ID from a guest key, and verifies the key by signing that ID again. Returns
+ * false unless the key was signed with `secret`. */
 bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1])
 {
     char text[GUEST_KEY_BYTES + 1];

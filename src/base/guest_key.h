@@ -1,9 +1,9 @@
 /* Signs and verifies guest keys. A link that contains such a key lets a browser act as a particular
  * guest of the shop.
  *
- * The link cannot contain the guest's own token, because the cluster knows only the customer ID,
- * which is the token's hash. A guest key instead contains the customer ID and a MAC under the
- * cluster's ticket key, so nothing has to be stored. */
+ * The link cannot contain the secret token from the guest's cookie, because the cluster knows only
+ * the token's hash, which is the customer ID. A guest key instead contains the customer ID and a
+ * MAC of it. The MAC uses the same secret as ticket codes, so nothing more has to be stored. */
 #ifndef USHER_BASE_GUEST_KEY_H
 #define USHER_BASE_GUEST_KEY_H
 

@@ -32,8 +32,8 @@ heap_place(const struct heap_rules *r, void *context, char *place, const void *i
     }
 }
 
-/* Inserts *item, which must not point into the array, and restores the heap order. `items` has
- * `count` slots, and slot `at` is free. */
+/* Inserts *item into the heap and restores the heap order. The array `items` has `count` slots, of
+ * which the slot `at` is unused. `item` must not point into the array. */
 static inline __attribute__((always_inline)) void heap_put(const struct heap_rules *r,
                                                            void *context, void *items, size_t count,
                                                            size_t at, const void *item)

@@ -6,14 +6,14 @@ bool json_find(struct span object, const char *name, struct span *raw)
 {
     struct json_scan s;
     json_scan_init(&s, object);
-    bool well = json_next(&s) == JSON_OBJECT, found = false;
-    while (well && !found && json_next(&s) == JSON_KEY) {
+    bool valid = json_next(&s) == JSON_OBJECT, found = false;
+    while (valid && !found && json_next(&s) == JSON_KEY) {
         found = span_is(s.text, name);
         const char *from = s.p;
-        well = json_skip(&s, json_next(&s), from, raw);
+        valid = json_skip(&s, json_next(&s), from, raw);
     }
     json_scan_free(&s);
-    return well && found;
+    return valid && found;
 }
 
 bool json_find_string(struct span object, const char *name, char *out, size_t cap)
@@ -46,6 +46,8 @@ int64_t json_find_int(struct span object, const char *name, int64_t fallback)
     return value;
 }
 
+/* Sets *raw to the JSON text of the next element of the array that `s` is scanning. Returns false
+ * at the end of the array or on malformed text. */
 bool json_next_element(struct json_scan *s, struct span *raw)
 {
     const char *from = s->p;

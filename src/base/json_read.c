@@ -304,8 +304,8 @@ static bool begins_with(const struct json_scan *s, const char *text)
 }
 
 /* Returns a description of a common mistake at the current position, such as a curly quote or a
- * comment. If it recognizes none, it returns the generic message `wanted`. */
-static const char *explain_start(const struct json_scan *s, const char *wanted)
+ * comment. Returns `fallback` if it recognizes none. */
+static const char *explain_unexpected(const struct json_scan *s, const char *fallback)
 {
     if (begins_with(s, "\xe2\x80\x9c") || begins_with(s, "\xe2\x80\x9d") ||
         begins_with(s, "\xe2\x80\x9e")) {
@@ -321,7 +321,7 @@ static const char *explain_start(const struct json_scan *s, const char *wanted)
     if (at_start && (begins_with(s, "\xff\xfe") || begins_with(s, "\xfe\xff") || *s->p == 0)) {
         return "UTF-16 text instead of UTF-8";
     }
-    return wanted;
+    return fallback;
 }
 
 /* Reads a scalar value, or the opening bracket of an object or an array. */
@@ -345,7 +345,7 @@ static enum json_token read_value(struct json_scan *s)
         break;
     }
     if (token == JSON_FAILED) {
-        return scan_fail(s, explain_start(s, "expected a value"));
+        return scan_fail(s, explain_unexpected(s, "expected a value"));
     }
     s->state = s->depth > 0 ? WANT_MORE : FINISHED;
     return token;
@@ -355,7 +355,7 @@ static enum json_token read_value(struct json_scan *s)
 static enum json_token read_key(struct json_scan *s)
 {
     if (*s->p != '"') {
-        return scan_fail(s, explain_start(s, "expected a quoted name"));
+        return scan_fail(s, explain_unexpected(s, "expected a quoted name"));
     }
     if (!read_string(s)) {
         return JSON_FAILED;

@@ -39,27 +39,30 @@
 /* The largest log entry, which holds a whole batch. A single request that exceeds it fails with
  * TOOBIG. */
 #define ENTRY_BYTES_MAX         (32 * 1024 * 1024)
-/* A batch stops growing at this size, so that writing one entry takes about 1 ms. */
+/* The leader groups requests into batches, each of which becomes one log entry. A batch stops
+ * growing at this size, so that writing the entry takes about 1 ms. */
 #define BATCH_BYTES_SOFT        (256 * 1024)
 #define BATCH_REQUESTS_MAX      1024
 /* The maximum number of log entries in flight: one being written, one being sent, and one spare. */
 #define PIPELINE_ENTRIES_MAX    3
-/* The followers can commit entries before the leader has written them to its own disk. This limits
- * how many bytes the leader's disk may lag behind, and equals about two seconds of the heaviest
- * load. A disk that is further behind has stalled, and waiting for it would only use more
- * memory. */
+/* The most bytes of log entries that the leader may not have written to its own disk yet. Its disk
+ * can lag because the followers alone can commit an entry. The limit equals about two seconds of
+ * the heaviest load. A disk that is further behind has stalled, and waiting for it would only use
+ * more memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
 /* The most requests that may wait for evaluation on one node. Further ones fail with BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
-/* The most queued reads that may wait for a log index. This is enough for every connection of a
- * lagging follower, and still leaves space in the queue for other requests. */
+/* The most reads that may wait for this node to reach a given log index. This is enough for one
+ * read on every connection of a lagging follower, and still leaves space in the request queue. */
 #define INDEX_WAITS_MAX         16384
-/* A batch also ends after this time, so that slow rules cannot delay heartbeats. */
+/* The time limit for evaluating one batch of requests, so that slow policy rules cannot delay Raft
+ * heartbeats. */
 #define BATCH_TIME_NS           (5ull * 1000 * 1000)
 /* The time limit for evaluating reads in one event loop iteration, so that they cannot delay
  * heartbeats. */
 #define READS_TIME_NS           (5ull * 1000 * 1000)
-/* The maximum number of holds that one batch expires, or of ended orders that it deletes. */
+/* The most expired holds that the leader releases in one log entry, and the most ended orders that
+ * it deletes in one. */
 #define BATCH_EXPIRE_MAX        256
 /* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
@@ -107,8 +110,9 @@
  * million entries of 200 bytes. */
 #define PLUGIN_DATA_BYTES_MAX   (256 * 1024 * 1024)
 #define PLUGIN_ENTRY_BYTES      64
-/* The leader records rejected requests in two files, so that a policy rehearsal can replay them.
- * These constants limit the size of each file and of the data that is waiting to be written. */
+/* The leader records rejected requests in two files, so that an operator can replay them against a
+ * new policy before deploying it. These constants limit the size of each file and of the data that
+ * is waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)
 #define REFUSALS_PENDING_BYTES  (1024 * 1024)
 /* The most members of a cluster, which is far above the 3 to 7 voters that make sense. */
@@ -131,9 +135,9 @@
 /* The most values that functions such as table.unpack and string.byte may return at once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction, during which all other requests wait. It is half
- * the default election timeout, because cluster members that run older versions cannot report that
- * they are busy. Operators' commands, such as adding a chart of a million seats, may use
- * SANDBOX_CPU_MS_MAX. */
+ * the default election timeout, so that a busy leader is not replaced: nodes that run older
+ * versions cannot report that they are busy. Operators' commands, such as adding a chart of a
+ * million seats, may use SANDBOX_CPU_MS_MAX instead. */
 #define POLICY_CPU_MS_MAX              250
 /* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
  * Lua's own limit of about 200,000 would cost a quarter of a second. */
@@ -145,11 +149,12 @@
 /* The policy's instruction budget grows by this much per byte of the request, because a request may
  * contain a whole chart. */
 #define POLICY_INSTRUCTIONS_PER_BYTE   50
-/* Each effect counts as this many instructions, because its undo record and log data are outside
- * the sandbox's memory limit. A transaction with 100,000 effects already blocks the node for half a
- * second. */
+/* Each change to the state (an effect) costs this many instructions of the policy's budget. This
+ * bounds the memory for undo records and log data, which the sandbox's memory limit does not cover.
+ * A transaction with 100,000 effects already blocks the node for half a second. */
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
-/* The most candidates that tx:best passes to the rules and the score function. */
+/* The most blocks of seats that tx:best, the search for the best seats, passes to the policy's
+ * rules and score function. */
 #define BEST_CANDIDATES_MAX            1000
 /* tx:attempt stops the function that it runs when this percentage of the instruction budget has
  * been used. The rest of the budget is left for the caller. */
@@ -172,9 +177,10 @@
  * power. */
 #define LINK_KEEP_MS                   1000
 #define LINK_SILENT_MS                 10000
-/* A frame must arrive completely within LINK_FRAME_MS (40 MB at 1.3 MB/s). After the first
- * LINK_PACE_MS, it must also arrive at LINK_PACE_BYTES_PER_S or faster. Otherwise a corrupted
- * length could make the link wait forever, or swallow the small frames that follow. */
+/* The time limits for receiving one frame from another node. It must be complete within
+ * LINK_FRAME_MS (40 MB at 1.3 MB/s). After the first LINK_PACE_MS, it must also arrive at
+ * LINK_PACE_BYTES_PER_S or faster. Otherwise a corrupted length field could make the link wait
+ * forever, or read the following frames as part of this one. */
 #define LINK_FRAME_MS                  30000
 #define LINK_PACE_MS                   2000
 #define LINK_PACE_BYTES_PER_S          (32 * 1024)
@@ -199,7 +205,8 @@
  * hook is notified of how many it missed. */
 #define HOOK_QUEUE_MAX            1000
 #define HOOK_QUEUE_BYTES_MAX      (8 * 1024 * 1024)
-/* The interval at which a node checks for new snapshots and saves the cursors of its hooks. */
+/* The interval of the script engine's timer. The timer checks for new snapshots, and once a second
+ * saves the log index up to which the hooks have run. */
 #define SCRIPTS_TICK_MS           200
 /* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
@@ -224,7 +231,8 @@
 /* The largest response that a plugin's HTTP route can return at once. A larger one must be
  * streamed. */
 #define PLUGIN_RESPONSE_BYTES_MAX (8 * 1024 * 1024)
-/* The budget of one request, job, timer run or node command: about two seconds of computing. */
+/* The Lua instruction budget of one run of a plugin's code, such as a request, a job or a timer:
+ * about two seconds of computing. */
 #define PLUGIN_INSTRUCTIONS_MAX   200000000ull
 /* A plugin that computes continuously gets 1/PLUGIN_CPU_DIVISOR of the event loop's time. */
 #define PLUGIN_CPU_DIVISOR        4
@@ -237,9 +245,9 @@
 /* The most connections per protocol: enough for 10,000 people watching a sale, plus other
  * clients. */
 #define CONNECTIONS_MAX           12000
-/* The number of file descriptors that are reserved, so that the log, snapshots and peers (including
- * HANDSHAKES_MAX handshakes) never run out because of clients. The reserve is capped at a quarter
- * of all descriptors. Connections that have sent nothing yet may use half of it. */
+/* The number of file descriptors that clients may not use, so that enough are left for the log,
+ * snapshots and other nodes (including HANDSHAKES_MAX handshakes). The reserve is at most a quarter
+ * of all descriptors. New connections whose protocol is still unknown may use half of it. */
 #define DESCRIPTORS_KEPT          128
 /* The most connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
@@ -278,18 +286,19 @@
 /* The size of the history of committed changes that is kept for clients that reconnect. It covers
  * about ten minutes at 100 bookings a second, and a few seconds at the peak of a ticket sale. */
 #define CHANGES_KEPT_BYTES        (32 * 1024 * 1024)
-/* If one log entry changes more than this many seats of an event, watchers get the event's whole
- * state instead of the changes, which is faster. Blocking a whole chart then costs nothing if the
- * event has no watchers. */
+/* If one log entry changes more than this many seats of an event that no client is watching, the
+ * changes are not kept in the history. Blocking a whole chart then costs nothing extra. A client
+ * that resumes watching later gets the status of all seats instead. */
 #define EVENT_CHANGES_MAX         10000
 /* A watcher that has missed more than this many bytes of changes gets the event's whole state
  * instead, which is smaller for most venues. */
 #define EVENT_BACKLOG_BYTES_MAX   (256 * 1024)
-/* The cache of encoded event states. After a restart, many clients request the same few events. */
+/* The limits of the cache that holds the seat statuses of whole events, ready to be sent. After a
+ * restart, many clients request the same few events. */
 #define STATES_KEPT               16
 #define STATES_KEPT_BYTES         (32 * 1024 * 1024)
-/* The maximum size of the changes that are buffered for a node command that reads its change feed
- * too slowly. Beyond this size, the feed restarts from the current state. */
+/* The most bytes of unread changes that are buffered for a script's change feed (node.feed). Beyond
+ * this size, the script gets an error and must open a new feed. */
 #define FEED_BYTES_MAX            (4 * 1024 * 1024)
 /* A script pauses when its console has this much unread output. */
 #define STREAM_BYTES_SOFT         (256 * 1024)
@@ -308,10 +317,11 @@
  * enough to allow for typing errors. */
 #define AUTH_GUESSES_MAX          10
 #define AUTH_GUESSES_MS           60000
-/* For this long after a user logs in from an address, failed logins with other user names from that
- * address cannot lock this user out. */
+/* For this long after a successful login, the user has a separate counter of failed logins at that
+ * IP address. Other people's failures from the same address then cannot lock the user out. */
 #define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
-/* The most addresses and known users whose failed logins are counted, at 40 bytes each. */
+/* The most counters of failed logins, at 40 bytes each. There is one for each IP address, and one
+ * for each user who has recently logged in from an address. */
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
@@ -320,13 +330,15 @@
 #define TLS_WAITING_MAX        1024
 /* The timeout of a TLS handshake, which allows two round trips over a slow mobile connection. */
 #define TLS_HANDSHAKE_MS       10000
-/* After processing handshakes for this long, the event loop spends as long on other work. */
+/* After processing TLS handshakes for this long, the event loop spends the same time on other
+ * work. */
 #define TLS_SHAKE_NS           (1ull * 1000 * 1000)
 /* The most encrypted bytes that may wait for a client. The rest of a response is encrypted
  * later. */
 #define TLS_SEALED_BYTES       (256 * 1024)
-/* The lifetime of the certificates that the cluster generates, and how long before expiry it renews
- * them. A node that was off for a month therefore still has a valid certificate. */
+/* The lifetime of the TLS certificates that the cluster generates, and how many days before expiry
+ * a node renews its certificate. A node that was off for a month therefore still has a valid
+ * certificate. */
 #define CERTIFICATE_DAYS       90
 #define CERTIFICATE_RENEW_DAYS 30
 /* The operator renews certificates that come from files. The node logs a daily warning from this
@@ -366,9 +378,9 @@
 /* If an event stream has this much unread data, it skips changes and gets the newest state
  * later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
-/* Event streams are written in rounds, with one system call per stream. These constants set the
- * number of streams and bytes per round, and the interval between rounds. A round delays a booking
- * by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
+/* Streams of server-sent events are written in rounds, with one system call per stream. These
+ * constants set the number of streams and bytes per round, and the interval between rounds. A round
+ * delays a booking by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
 #define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS      1
@@ -393,8 +405,9 @@
 #define LAYOUTS_KEPT            16
 
 /* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
-/* The sizes of a job's parts, and the number of job names that one owner can use at a time. They
- * are part of the stored format: a job must fit in one key-value entry. */
+/* The size limits of a job's name, key, data and error text, and the number of job names that one
+ * plugin or the policy can use at a time. They are part of the stored format: a job must fit in one
+ * key-value entry. */
 #define JOB_NAME_BYTES_MAX         64
 #define JOB_KEY_BYTES_MAX          256
 #define JOB_DATA_BYTES_MAX         (32 * 1024)
@@ -411,13 +424,14 @@
 #define JOB_ATTEMPTS_MAX           1000000
 /* A queue is reported as late if a job has been due for this long. */
 #define JOB_LATE_MS                (5 * 60000)
-/* The maximum numbers of jobs that run at once: in total, per owner and per queue. The total is
- * below OUTGOING_CALLS_MAX, so that other scripts can still send requests. An owner without a
- * running job can always start one. */
+/* The maximum numbers of jobs that run at once: in total, per owner (a plugin or the policy) and
+ * per queue. The total is below OUTGOING_CALLS_MAX, so that other scripts can still send HTTP
+ * requests. An owner without a running job can always start one. */
 #define JOBS_RUNNING_MAX           24
 #define JOBS_RUNNING_PER_OWNER_MAX 12
 #define JOBS_RUNNING_PER_QUEUE_MAX 8
-/* The time limit of one attempt, which is enough for three requests that time out. */
+/* The time limit of one attempt to run a job. It is enough for three outgoing HTTP requests that
+ * time out. */
 #define JOB_TIMEOUT_MS             60000
 /* The maximum number of job attempts whose outcome is not committed yet. After a leader change, at
  * most this many are repeated. */
@@ -452,11 +466,11 @@
  * down for a day gets its messages within ten minutes of coming back. */
 #define BACKOFF_MIN_MS            1000
 #define BACKOFF_MAX_MS            600000
-/* A webhook's cursor is written to the log at most this often. A new leader resends whatever was
- * delivered after the last write. */
+/* A webhook's delivery progress is saved in the replicated log at most this often. A new leader
+ * resends the messages that were delivered after the last save. */
 #define WEBHOOK_SAVE_MS           2000
-/* The status of a failing webhook is written to the log every WEBHOOK_TELL_MS, so that other nodes
- * can report it. The cursor of a webhook that has nothing to deliver is written every
+/* The status of a failing webhook is saved in the replicated log every WEBHOOK_TELL_MS, so that
+ * other nodes can report it. The progress of a webhook that has nothing to deliver is saved every
  * WEBHOOK_IDLE_SAVE_MS. */
 #define WEBHOOK_TELL_MS           30000
 #define WEBHOOK_IDLE_SAVE_MS      3600000
@@ -485,11 +499,12 @@
  * limited. */
 #define NAME_BYTES_MAX   256
 #define NAMES_MAX        1000000
-/* The limits of the records that the cluster module keeps in the store. It needs only a few. */
+/* The limits on the internal records, such as the key for ticket codes, that the cluster keeps in
+ * the replicated state. It needs only a few. */
 #define RECORDS_MAX      64
 #define RECORD_BYTES_MAX (64 * 1024)
-/* The most results that one RESULT_DROP effect removes, which keeps it within about a millisecond.
- * The leader repeats the effect to drop more. */
+/* The most stored request results that one RESULT_DROP effect deletes, so that it takes at most
+ * about a millisecond. The leader repeats the effect to delete more. */
 #define RESULTS_DROP_MAX 4096
 /* The limit on event numbers. Events are looked up by number in an array of pointers, which takes
  * 128 MB at this limit. */

@@ -37,8 +37,9 @@
         }                                                                                          \
     } while (0)
 
-/* The type of a list that knows both of its ends. Its items have `older` and `newer` members, so an
- * item can also be in a plain list. A zeroed deque is empty. */
+/* Declares a doubly linked list with pointers to its first and last items. Items are linked through
+ * their members `older` and `newer`, so they can also be in a plain list, which uses `next` and
+ * `prev`. A zeroed deque is empty. */
 #define DEQUE(type)                                                                                \
     struct {                                                                                       \
         type *first, *last;                                                                        \

@@ -25,8 +25,8 @@ void log_set_sink(log_sink_cb cb, void *arg)
     log_sink_arg = arg;
 }
 
-/* Sets whether the console shows a prompt on the same terminal as stderr. Each log line then clears
- * the current row first. */
+/* Declares whether an interactive console shows its prompt on the terminal that stderr writes to.
+ * If it does, each log line first erases the prompt's line. */
 void log_share_terminal(bool on) { atomic_store(&log_shares, on && isatty(STDERR_FILENO) == 1); }
 
 void log_mark_priority(bool on) { atomic_store(&log_marks, on); }

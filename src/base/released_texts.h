@@ -1,27 +1,28 @@
-/* Texts that nodes and consoles before version 0.3.0 search for in our messages. Do not reword
- * them.
+/* Parts of error and progress messages that nodes and consoles before version 0.3.0 search for. Do
+ * not reword them.
  *
- * Those versions have no fields for these facts, and they share a cluster with this one during an
- * upgrade. No other message is read by any program, so every other message may change. The hint
- * forms `free nearby: ...` and `possible: ...` are public (see command/answer_facts.h). */
+ * Those versions have no structured fields for this information, and they share a cluster with the
+ * current version during an upgrade. No program parses any other message, so other messages may
+ * change. The exceptions are the hints `free nearby: ...` and `possible: ...`, whose format is
+ * public (see command/answer_facts.h). */
 #ifndef USHER_BASE_RELEASED_TEXTS_H
 #define USHER_BASE_RELEASED_TEXTS_H
 
-/* A follower older than 0.3.0 returns HTTP 422 instead of 409 if the leader's error message starts
- * with this text. The leader therefore puts the text in the part of a forwarded response that only
- * such followers show. A current follower searches for it only if the response has no structured
- * details (command/answer_facts.h). */
+/* Followers before version 0.3.0 recognize a reused request ID by this start of the leader's error
+ * message, and then return HTTP 422 instead of 409. The leader therefore includes the text in its
+ * response to a forwarded request, in a field that only those followers show. A current follower
+ * searches for the text only if the response has no structured details (command/answer_facts.h). */
 #define RELEASED_ID_REUSED "this request id was used before with other arguments"
 
-/* A node cannot tell which version reads the following texts, so they are part of the messages that
- * every client gets. Current code never searches for them. */
+/* Every client gets the following texts in its messages, because a node does not know a client's
+ * version. Current code never searches for them. */
 
-/* A console older than 0.3.0 adds its hint about shell programs to a NOTFOUND message that contains
- * this text. */
+/* A console before version 0.3.0 recognizes an unknown command by this text in a NOTFOUND error. It
+ * then adds a hint about running shell programs. */
 #define RELEASED_NO_COMMAND "there is no command"
 
-/* Before version 0.3.0, `usher policy deploy` searches a NOPERM message for this text, and replaces
- * everything before it. */
+/* Before version 0.3.0, `usher policy deploy` finds this text in a NOPERM error, and replaces the
+ * part of the message before it with its own wording. */
 #define RELEASED_NEEDS_ACCESS "` needs access "
 
 /* Before version 0.3.0, `add-node` advises the operator to start the new node if the leader's

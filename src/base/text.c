@@ -27,14 +27,15 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
         }
         v = (v << 6) | (p[i] & 0x3f);
     }
-    static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
-    if (v < least[n] || v > 0x10ffff || (v >= 0xd800 && v < 0xe000)) {
+    static const uint32_t min_for_length[] = { 0, 0, 0x80, 0x800, 0x10000 };
+    if (v < min_for_length[n] || v > 0x10ffff || (v >= 0xd800 && v < 0xe000)) {
         return 0;
     }
     *cp = v;
     return n;
 }
 
+/* Returns the longest prefix of `s` that is valid UTF-8. */
 struct span text_utf8_beginning(struct span s)
 {
     const unsigned char *p = (const unsigned char *)s.data;
@@ -53,6 +54,7 @@ struct span text_utf8_beginning(struct span s)
 /* Returns true if the whole span is valid UTF-8. */
 bool text_is_utf8(struct span s) { return text_utf8_beginning(s).len == s.len; }
 
+/* Appends the Unicode code point `c` as UTF-8. */
 void text_put_character(struct buf *out, uint32_t c)
 {
     if (c < 0x80) {
@@ -143,13 +145,13 @@ bool text_int64(struct span s, int64_t *out)
         return false;
     }
     uint64_t v = 0;
-    uint64_t most = negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
+    uint64_t limit = negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
     for (; i < s.len; i++) {
         if (s.data[i] < '0' || s.data[i] > '9') {
             return false;
         }
         uint64_t d = (uint64_t)(s.data[i] - '0');
-        if (v > (most - d) / 10) {
+        if (v > (limit - d) / 10) {
             return false;
         }
         v = v * 10 + d;
@@ -178,8 +180,8 @@ bool text_duration_ms(struct span s, uint64_t *ms)
             factor = units[i].ms;
         }
     }
-    const uint64_t most = 10ull * 366 * 86400000;
-    if (factor == 0 || (uint64_t)n > most / factor) {
+    const uint64_t max_ms = 10ull * 366 * 86400000;
+    if (factor == 0 || (uint64_t)n > max_ms / factor) {
         return false;
     }
     *ms = (uint64_t)n * factor;
@@ -231,6 +233,8 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
     return rows[a.len % 3][b.len];
 }
 
+/* Returns the entry of `names` that is most similar to `word`, for a "did you mean" hint. Returns
+ * NULL if none is close enough. */
 const char *text_nearest(struct span word, const char *const *names)
 {
     const char *best = NULL;

@@ -120,8 +120,8 @@ static void put_word(const struct buf *b, size_t at, struct buf *word)
     }
     for (size_t i = from; i < to; i++) {
         uint8_t c = b->data[i];
-        uint32_t page = c >= 0x80 && c < 0xa0 ? windows_1252[c - 0x80] : c;
-        text_put_character(word, page != 0 ? page : '?');
+        uint32_t code_point = c >= 0x80 && c < 0xa0 ? windows_1252[c - 0x80] : c;
+        text_put_character(word, code_point != 0 ? code_point : '?');
     }
 }
 
@@ -179,6 +179,8 @@ static int convert_wide_text(struct buf *text, const struct encoding *en, struct
     return 0;
 }
 
+/* Converts a text file's contents in place to UTF-8 without a byte order mark. UTF-16 and UTF-32
+ * are detected and converted. With TEXT_REFUSE_LEGACY, other text that is not UTF-8 is an error. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e)
 {
     struct encoding en;
@@ -222,6 +224,7 @@ int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *t
     return code != 0 ? code : text_decode(text, name, legacy, e);
 }
 
+/* Converts CR LF line endings to LF, in place. */
 void text_unix_lines(struct buf *text)
 {
     size_t n = 0;

@@ -10,8 +10,10 @@
 
 /* How to handle text that is in a legacy code page. */
 enum text_legacy {
-    TEXT_REFUSE_LEGACY, /* Fail with ERR_BADARG, because the code page cannot be detected. */
-    TEXT_KEEP_LEGACY,   /* Keep the bytes. Lua files may have them in comments. */
+    /* Fail with ERR_BADARG, because there is no way to tell which code page the text uses. */
+    TEXT_REFUSE_LEGACY,
+    /* Leave the text unchanged. Lua files may have such bytes in their comments. */
+    TEXT_KEEP_LEGACY,
 };
 
 /* Converts `text` in place to UTF-8 without a byte order mark. UTF-16 is detected by its byte order

@@ -36,7 +36,7 @@ static bool take_any(struct date_text *r, const char *any)
 }
 
 /* Consumes one of the characters in `any`, or marks the parse as failed. */
-static void want(struct date_text *r, const char *any)
+static void expect_any(struct date_text *r, const char *any)
 {
     r->failed = !take_any(r, any) || r->failed;
 }
@@ -64,9 +64,10 @@ static int take_number(struct date_text *r, int digits, int least, int most)
 int64_t days_from_civil(int64_t year, int month, int day)
 {
     year -= month <= 2;
-    int64_t era = (year >= 0 ? year : year - 399) / 400, of_era = year - era * 400;
-    int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-    return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
+    int64_t era = (year >= 0 ? year : year - 399) / 400, year_of_era = year - era * 400;
+    int64_t day_of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
+    return era * 146097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year -
+           719468;
 }
 
 /* Parses a date of the form YYYY-MM-DD, and returns it as days since 1970-01-01. */
@@ -74,9 +75,9 @@ static int64_t take_days(struct date_text *r)
 {
     static const int month_days[] = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
     int year = take_number(r, 4, 0, 9999);
-    want(r, "-");
+    expect_any(r, "-");
     int month = take_number(r, 2, 1, 12);
-    want(r, "-");
+    expect_any(r, "-");
     int day = take_number(r, 2, 1, 31);
     bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     if (r->failed || day > month_days[month - 1] || (month == 2 && day == 29 && !leap)) {
@@ -109,7 +110,7 @@ bool text_utc_offset(struct span s, int32_t *offset_s)
 {
     struct date_text r = { .rest = s };
     bool west = next_char(&r) == '-';
-    want(&r, "+-");
+    expect_any(&r, "+-");
     int minutes = take_number(&r, 2, 0, 23) * 60;
     if (r.rest.len > 0) {
         (void)take_any(&r, ":");
@@ -136,6 +137,8 @@ static struct span take_zone(struct date_text *r)
     return r->rest;
 }
 
+/* Parses a date with an optional time of day, followed by an optional UTC offset or zone name, such
+ * as "2026-05-01T10:00+03:00" or "2026-05-01 10:00 Europe/Berlin". */
 bool text_date_parse(struct span s, struct written_date *out)
 {
     struct date_text r = { .rest = s };
@@ -144,7 +147,7 @@ bool text_date_parse(struct span s, struct written_date *out)
     out->has_time = r.rest.len > 1 && isdigit((unsigned char)r.rest.data[1]) && take_any(&r, "Tt ");
     if (out->has_time) {
         out->seconds += take_number(&r, 2, 0, 23) * 3600LL;
-        want(&r, ":");
+        expect_any(&r, ":");
         out->seconds += take_number(&r, 2, 0, 59) * 60LL;
         int64_t ms = take_seconds(&r);
         out->has_offset =
@@ -168,6 +171,8 @@ bool text_date_ms(struct span s, int64_t *ms)
     return true;
 }
 
+/* Parses a Unix timestamp into milliseconds. Its size decides whether the text is in seconds or in
+ * milliseconds. */
 bool text_epoch_ms(struct span s, int64_t *ms)
 {
     int64_t n;

@@ -1,7 +1,8 @@
-/* Encrypts ticket identities with a balanced Feistel network of ten rounds, whose round function is
- * AES-128. AES alone would need 26 characters for its 128-bit block. This permutation of 100 bits
- * needs 20, in Crockford's base 32, which order IDs also use. Printed tickets depend on every
- * detail of it, so it must never change. */
+/* Turns a ticket's order ID and serial number (100 bits) into its ticket code. The cipher is a
+ * balanced Feistel network of ten rounds, whose round function is AES-128. The code has 20
+ * characters in Crockford's base 32, which order IDs also use. Plain AES would need 26 characters
+ * for its 128-bit block. Printed tickets depend on every detail of this cipher, so it must never
+ * change. */
 #include "base/ticket_cipher.h"
 
 #include <openssl/evp.h>
@@ -129,6 +130,8 @@ bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id 
     return ok;
 }
 
+/* Decrypts a ticket code into its order ID and serial number. Each digit holds 5 bits. Returns
+ * false if the text is not a well-formed code or memory runs out. */
 bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struct ticket_id *out)
 {
     uint8_t digits[DIGITS];

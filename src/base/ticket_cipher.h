@@ -9,8 +9,8 @@
 
 #include "base/buf.h"
 
-/* The name of the cluster record that holds the encryption key for ticket codes. The record exists
- * from feature level 3 on. */
+/* The name under which the replicated state stores the encryption key for ticket codes. The key
+ * exists once the cluster has been upgraded to feature level 3. */
 #define TICKET_KEY_RECORD  "ticket-key"
 #define TICKET_KEY_BYTES   16
 #define TICKET_ORDER_BYTES 13 /* The length of the order IDs that Usher generates. */
@@ -31,7 +31,8 @@ bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id 
  * or without hyphens and spaces, and with the letters O, I and L for the digits 0 and 1. Returns
  * false if the text does not have the form of a code, or if out of memory. */
 bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struct ticket_id *out);
-/* Returns whether ticket_decrypt() accepts the form of this text. */
+/* Returns whether the text is a well-formed ticket code. It does not check that the ticket
+ * exists. */
 bool ticket_code_valid(struct span text);
 /* Returns whether the text contains a code in its printed form, with hyphens. */
 bool ticket_code_within(struct span text);

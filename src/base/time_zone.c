@@ -177,7 +177,7 @@ static void refresh_index(void)
     cache.targets = names + slots;
 }
 
-/* Returns the position of a name in the index, ignoring letter case, or -1. */
+/* Returns the position of a zone name in the list from tzdata.zi, ignoring letter case, or -1. */
 static int index_find(const char *name)
 {
     refresh_index();
@@ -346,6 +346,8 @@ int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipp
     return rc;
 }
 
+/* Parses a date and time, and converts it to UTC. A time without its own offset or zone name is
+ * interpreted in `zone`, or in UTC if `zone` is empty. */
 int time_zone_parse(struct span text, struct span zone, struct parsed_time *out, struct error *e)
 {
     struct written_date date;
@@ -363,7 +365,8 @@ int time_zone_parse(struct span text, struct span zone, struct parsed_time *out,
     int64_t utc_s;
     int rc = time_zone_utc(zone, date.seconds, &utc_s, &out->skipped, e);
     out->utc_ms = utc_s * 1000 + date.fraction_ms;
-    out->skipped = out->skipped && date.has_time; /* A date alone means the start of that day. */
+    /* A date without a time means the start of that day, so a skipped midnight is not reported. */
+    out->skipped = out->skipped && date.has_time;
     return rc;
 }
 
@@ -376,11 +379,13 @@ void time_zone_version(char out[TIME_ZONE_VERSION_BYTES])
     (void)pthread_mutex_unlock(&cache.lock);
 }
 
+/* Appends a line "NAME RULE" for each known time zone, where RULE is the zone's POSIX TZ string. */
 void time_zone_put_rules(struct buf *out)
 {
     (void)pthread_mutex_lock(&cache.lock);
     refresh_index();
-    cache.index.recheck_at_ms = INT64_MAX; /* The names must not be replaced during the loop. */
+    /* Prevent a reload of the zone names while the loop iterates over them. */
+    cache.index.recheck_at_ms = INT64_MAX;
     for (const char **name = cache.names; name != NULL && *name != NULL; name++) {
         struct tzif tzif = { 0 };
         if (find_zone(span_of(*name), &tzif, NULL) == 0 && tzif.rule.len > 0) {

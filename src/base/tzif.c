@@ -147,7 +147,8 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
         int64_t next = days_from_civil(year + change->month / 12, change->month % 12 + 1, 1);
         int64_t weekday = (first % 7 + 11) % 7; /* 1970-01-01 was a Thursday, and Sunday is 0. */
         day = first + (change->day - weekday + 7) % 7 + (change->week - 1) * 7LL;
-        day -= day >= next ? 7 : 0; /* Week 5 means the last week. */
+        /* Week 5 means the month's last week, so go back a week if the day is in the next month. */
+        day -= day >= next ? 7 : 0;
     } else if (change->form == 'J' && change->day >= 60) {
         day = days_from_civil(year, 3, 1) + change->day - 60;
     } else {
@@ -158,13 +159,13 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
 
 /* Returns the UTC offset at `utc_s` according to the zone's yearly daylight saving rule, by finding
  * the most recent clock change. A change can fall outside its own year, so the neighboring years
- * are searched too. If daylight saving time ends at the moment when the next year's begins, the
- * later year wins: RFC 9636 writes permanent daylight saving time that way. */
+ * are searched too. If one year's daylight saving time ends exactly when the next year's begins, it
+ * stays in effect. RFC 9636 expresses permanent daylight saving time that way. */
 static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 {
-    int64_t around = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
+    int64_t estimated_year = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
     int32_t offset = z->standard_s;
-    for (int64_t year = around - 3; z->has_daylight && year <= around + 1; year++) {
+    for (int64_t year = estimated_year - 3; z->has_daylight && year <= estimated_year + 1; year++) {
         int64_t start = change_time(&z->daylight_start, year) - z->standard_s;
         int64_t end = change_time(&z->daylight_end, year) - z->daylight_s;
         if (start <= utc_s && start >= latest) {
@@ -259,6 +260,8 @@ static int64_t clamp_time(int64_t s)
     return s > TIME_MAX_S ? TIME_MAX_S : s;
 }
 
+/* Returns the zone's UTC offset at the time `utc_s`, by a binary search of its transitions. After
+ * the last transition, the zone's yearly daylight saving rule applies. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
 {
     size_t passed = 0, high = z->time_count;
@@ -280,18 +283,18 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
  * true if that local time does not exist, because the clocks jump over it. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
-    const int32_t of_rule[] = { z->standard_s, z->daylight_s };
+    const int32_t rule_offsets[] = { z->standard_s, z->daylight_s };
     local_s = clamp_time(local_s);
-    int64_t first = INT64_MAX, after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
+    int64_t earliest = INT64_MAX, after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
     for (size_t i = 0; i < z->type_count + 2; i++) {
-        int32_t tried = i < z->type_count ? type_offset(z, i) : of_rule[i - z->type_count];
+        int32_t tried = i < z->type_count ? type_offset(z, i) : rule_offsets[i - z->type_count];
         int32_t actual = tzif_offset(z, local_s - tried);
-        if (actual == tried && local_s - tried < first) {
-            first = local_s - tried;
+        if (actual == tried && local_s - tried < earliest) {
+            earliest = local_s - tried;
         } else if (actual > tried && tzif_offset(z, local_s - actual) == tried) {
             after_gap = local_s - tried;
         }
     }
-    *skipped = first == INT64_MAX;
-    return *skipped ? after_gap : first;
+    *skipped = earliest == INT64_MAX;
+    return *skipped ? after_gap : earliest;
 }

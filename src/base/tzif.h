@@ -10,8 +10,9 @@
 
 /* The day and time of a yearly clock change in a POSIX TZ string. */
 struct tzif_change {
-    /* How the day is specified: 'M' by month, week and weekday, 'J' as day 1 to 365 without
-     * February 29, or 0 as day 0 to 365. */
+    /* How the day of the change is specified. 'M' means by month, week and weekday. 'J' means as a
+     * day of the year from 1 to 365, not counting February 29. 0 means as a day of the year from 0
+     * to 365, counting February 29. */
     char form;
     int month, week, day;
     /* The local time of the change, in seconds after midnight. It may be negative or exceed a
