@@ -45,7 +45,9 @@ struct usher_options {
     const char *profile; /* Profile name, or NULL for "default". */
     const char *data;    /* Data directory, or NULL for the one that `usher node` would use. */
     int id;              /* Zero-based position of this node in the profile's list of nodes. */
-    int found; /* 1 to bootstrap with only a majority of the listed nodes, like --found. */
+    /* 1 to create a new cluster as soon as a majority of the listed nodes is up, like the option
+     * --found. */
+    int found;
     enum usher_mode mode;
 };
 
