@@ -1,12 +1,15 @@
-/* Writes the backlog. New records collect in `tail`, and worker jobs, one at a time, append them to
- * the newest file.
+/* Writes the backlog, the files of undelivered webhook messages. New records collect in the memory
+ * buffer `tail`. Worker jobs, one at a time, append them to the newest file.
  *
  * If a write fails, its messages are lost, and the next successful write records the gap. The same
- * happens if the disk is so slow that the tail exceeds its limit. Bookings never wait for the
+ * happens if the disk is so slow that `tail` exceeds its limit. Bookings never wait for the
  * backlog.
  *
- *   B1 Every entry up to `kept` is in the files, or is recorded there as a gap.
- *   B2 The tail holds either all or none of the messages from tail_from + 1 to `reached`. */
+ * Invariants:
+ * - The messages of every log entry up to the index `kept` are in the files, or are recorded there
+ *   as a gap.
+ * - `tail` holds either all or none of the messages of the log entries from tail_from + 1 to
+ *   `reached`. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog.h"
 
@@ -27,23 +30,33 @@ struct backlog_writer {
     struct env_job job;
     bool busy, sync; /* Whether a job is running, and whether that job syncs the file. */
     bool unsynced;   /* Data was written after the last sync. */
-    bool lost;       /* The messages after `kept` and before the tail were lost. */
-    /* True if the buffered records exceed their limit. They are then discarded at the end of the
-     * current log entry. */
+    /* True if messages were lost since the last successful write. The next write must then record
+     * the gap. */
+    bool lost;
+    /* True if the records that wait to be written exceed their size limit. They are then all
+     * discarded once the current log entry has been processed. */
     bool overflowing;
-    bool mid_entry; /* The current entry has messages and is not finished. */
+    bool mid_entry; /* True between a log entry's first message and backlog_finish_entry(). */
     bool failing;   /* A write error has been logged. */
+    /* `tail` holds the records that wait to be written, and `batch` those that the running job
+     * writes. */
     struct buf tail, batch;
-    uint8_t head[RECORD_START_BYTES]; /* A HEAD record to write before the batch. */
+    /* An encoded header record, which starts a new file or marks a gap. The job writes it before
+     * the other records. */
+    uint8_t head[RECORD_START_BYTES];
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
-    uint64_t tail_totals[MESSAGE_KINDS]; /* The number of messages of each kind before the tail. */
-    uint64_t last_reach_index;           /* The log index in the newest progress (REACH) record. */
+    /* The number of messages, by kind, that were added before the first record that waits to be
+     * written. */
+    uint64_t tail_totals[MESSAGE_KINDS];
+    /* The log index in the most recent progress record (RECORD_REACH) that was buffered. */
+    uint64_t last_reach_index;
     uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
-    struct backlog_file file; /* The batch's target file, as it was before the write. */
-    uint64_t full_id;         /* The previous file's ID if it needs a sync, or else 0. */
-    bool dir_needs_sync;      /* A file was created, so the directory needs a sync. */
-    uint64_t remove_end;      /* The job removes the files below this ID. */
+    /* The file that the running job appends to, with its size before that write. */
+    struct backlog_file file;
+    uint64_t full_id; /* The ID of a file that has just become full and still needs a sync, or 0. */
+    bool dir_needs_sync; /* A file was created, so the directory needs a sync. */
+    uint64_t remove_end; /* The running job deletes the files whose IDs are lower than this. */
     int code;
     struct error error;
 };
@@ -142,7 +155,9 @@ static void job_done(struct env_job *job)
     w->oldest = w->remove_end;
     log_write_state(w);
     if (w->code == 0) {
-        if (wrote) { /* Older files may have been dropped in the meantime, but never the newest. */
+        if (wrote) {
+            /* The job wrote to the newest file. That file is still in the list, because only older
+             * files can be dropped while a job runs. */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached;
         }
@@ -177,9 +192,9 @@ static void choose_file(struct backlog *b)
     struct backlog_file head = { .from = w->tail_from,
                                  .unknown = w->lost ? w->kept : w->tail_from };
     memcpy(head.totals, w->tail_totals, sizeof head.totals);
-    bool full = b->count == 0 || b->damaged || newest(b)->bytes >= BACKLOG_FILE_BYTES;
+    bool needs_new_file = b->count == 0 || b->damaged || newest(b)->bytes >= BACKLOG_FILE_BYTES;
     w->head_len = 0;
-    if (full) {
+    if (needs_new_file) {
         w->full_id = w->unsynced && b->count > 0 ? newest(b)->id : 0;
         w->dir_needs_sync = true;
         if (b->count == FILES_MAX) {
@@ -189,7 +204,7 @@ static void choose_file(struct backlog *b)
         b->files[b->count++] = head;
         b->damaged = false;
     }
-    if (full || w->lost) {
+    if (needs_new_file || w->lost) {
         struct buf head_buf = { w->head, 0, sizeof w->head, false };
         record_put_head(&head_buf, &head);
         ASSERT(head_buf.data == w->head);
@@ -238,16 +253,16 @@ bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index
 /* Returns the last log index that the webhook backlog has processed. */
 uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
-/* Adds one message of the current log entry to the records that wait to be written (the "tail").
- * While the tail exceeds its limit, messages are only counted, and are later recorded as lost. */
+/* Buffers one webhook message of the current log entry, to be written to disk later. While the
+ * buffer exceeds its limit, messages are only counted, and are later recorded as lost. */
 void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
         if (!w->mid_entry) {
-            /* The time is stored in a progress (REACH) record, because a MESSAGE record cannot be
-             * extended with another field. Every version of Usher ignores extra bytes in a REACH
-             * record. */
+            /* Store the time of this log entry's messages in a progress (REACH) record in front of
+             * them. A MESSAGE record cannot get another field, because its body fills the rest of
+             * the record, whereas every version of Usher ignores extra bytes in a REACH record. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -262,10 +277,10 @@ void backlog_put(struct backlog *b, const struct change_message *m)
 void backlog_finish_entry(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
-    bool put = w->mid_entry;
+    bool has_records = w->mid_entry;
     b->reached = index;
     w->mid_entry = false;
-    if (!put) {
+    if (!has_records) {
         return;
     }
     if (w->overflowing) {
@@ -319,8 +334,9 @@ struct found_ids {
     struct buf ids;
 };
 
-/* Collects the ID of a directory entry whose name is a positive number. */
-static void on_name(void *arg, const char *name)
+/* Callback for listing the backlog directory. If the file name is a positive number, appends that
+ * number to the list of file IDs. */
+static void collect_file_id(void *arg, const char *name)
 {
     struct found_ids *found = arg;
     int64_t id;
@@ -369,24 +385,26 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
     return 0;
 }
 
-/* Creates or reads the backlog directory at startup. `applied` is the node's applied log index. */
+/* Creates the backlog directory at startup, or reads its existing files. `applied` is the node's
+ * applied log index. If the files end before that index, the missing entries are recorded as a
+ * gap. */
 static int open_files(struct backlog *b, uint64_t applied, struct error *e)
 {
     struct backlog_writer *w = b->writer;
     struct found_ids found = { BUF_INIT };
     w->oldest = w->next_id = 1;
     int code = b->env->ops->make_dir(b->env, b->dir, e);
-    code = code != 0 ? code : b->env->ops->list_dir(b->env, b->dir, on_name, &found, e);
+    code = code != 0 ? code : b->env->ops->list_dir(b->env, b->dir, collect_file_id, &found, e);
     code = code != 0 ? code : read_files(b, &found.ids, e);
     buf_free(&found.ids);
     if (code != 0) {
         return code;
     }
-    bool none = b->count == 0;
-    b->reached = none ? applied : b->reached;
+    bool no_files = b->count == 0;
+    b->reached = no_files ? applied : b->reached;
     w->kept = w->last_reach_index = w->tail_from = b->reached;
     /* The previous process may have been killed before it synced. */
-    w->unsynced = w->dir_needs_sync = !none;
+    w->unsynced = w->dir_needs_sync = !no_files;
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);
     return 0;

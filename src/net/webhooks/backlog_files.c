@@ -76,7 +76,8 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
     if (out->record == RECORD_HEAD) {
         out->from = reader_varint(r);
         out->unknown = reader_varint(r);
-        for (int i = 0; i < MESSAGE_KINDS; i++) { /* Older versions wrote fewer kinds. */
+        for (int i = 0; i < MESSAGE_KINDS; i++) {
+            /* A file from an older version has totals for fewer message kinds. */
             out->totals[i] = reader_left(r) > 0 ? reader_varint(r) : 0;
         }
         return !r->failed;
@@ -94,6 +95,8 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
                           (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));
 }
 
+/* Decodes the backlog record at the start of `bytes`, and returns its length. Returns 0 if the
+ * record is damaged or incomplete. For an incomplete record, out->wanted is the size to read. */
 size_t record_read(struct span bytes, struct backlog_entry *out)
 {
     struct reader r;
@@ -164,6 +167,8 @@ int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct
     return code != 0 ? code : env->ops->file_sync(f, e);
 }
 
+/* Reads a backlog file's header record into `f`. If `whole` is true, also scans its other records,
+ * and stores the last log index that they cover in *reached and the message counts in `totals`. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
 {

@@ -1,8 +1,9 @@
-/* The file format of the backlog, shared by its writer and its readers.
+/* The file format of the webhook backlog, shared by its writer and its readers.
  *
  * A file is a sequence of records. Each has a length (u32), a hash64 of the rest (u64) and a type
- * byte. A file starts with a HEAD record. All messages after the entry `from` are in this file and
- * the following ones. Messages between `unknown` and `from` are in no file. */
+ * byte. A file starts with a HEAD record, which contains two log indices, `from` and `unknown`.
+ * This file and the later files hold all messages of the log entries after `from`. If `unknown` is
+ * lower than `from`, the messages of the entries between the two are lost. */
 #ifndef USHER_NET_BACKLOG_FILES_H
 #define USHER_NET_BACKLOG_FILES_H
 
@@ -11,10 +12,13 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    /* Starts a file or marks a gap. Holds `from`, `unknown` and the message totals. */
+    /* A header record, which starts a file or marks a gap of lost messages. It holds the two log
+     * indices described at the top of this file, and the number of earlier messages of each
+     * kind. */
     RECORD_HEAD = 1,
     RECORD_MESSAGE, /* Holds a message's index, number, event, kind and body. */
-    /* Holds a log index and an optional time. All messages up to that index precede this record. */
+    /* A progress record, which holds a log index and an optional time. It states that all messages
+     * up to that log index are stored before it. */
     RECORD_REACH
 };
 #define RECORD_HEAD_BYTES  12  /* The size of a record's length and hash. */
@@ -27,13 +31,15 @@ struct backlog_file {
 
 /* A decoded record. The message body points into the input. */
 struct backlog_entry {
-    /* The kind of record (enum backlog_record), or 0 if the record could not be decoded. In that
-     * case, `wanted` is the full size of an incomplete record, or 0 for a damaged record. */
+    /* `record` is the kind of record (enum backlog_record), or 0 if decoding failed. After a
+     * failure, `wanted` is the record's full size if more bytes must be read, or 0 if the record is
+     * damaged. */
     int record;
     size_t wanted;
     uint64_t from, unknown;
     uint64_t totals[MESSAGE_KINDS];
-    struct change_message message; /* A REACH record sets only `index` and `time_ms`. */
+    /* The decoded message. For a progress (REACH) record, only `index` and `time_ms` are set. */
+    struct change_message message;
 };
 
 void record_put_head(struct buf *b, const struct backlog_file *f);
@@ -60,9 +66,12 @@ struct backlog {
 
 #define BACKLOG_PATH_BYTES 4400
 void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);
-/* Reads the HEAD record of the backlog file f->id into `f`. This call blocks. If `whole` is true,
- * also reads the other records, sets *reached and `totals`, and removes an incomplete record from
- * the end of the file. Returns ERR_CORRUPT if the file has no valid HEAD record. */
+/* Reads the header record of the backlog file f->id into `f`. This call blocks. Returns ERR_CORRUPT
+ * if the file has no valid header record.
+ *
+ * If `whole` is true, it also scans the other records and cuts off an incomplete one at the end of
+ * the file. It then stores the last log index that the file covers in *reached, and the message
+ * counts by kind in `totals`. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e);
 

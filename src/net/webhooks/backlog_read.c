@@ -1,8 +1,8 @@
-/* Reads the backlog. A worker job reads a chunk of one file, and the event loop decodes it.
+/* Reads the webhook backlog. A worker job reads a chunk of one file, and the event loop decodes it.
  *
- * After a crash, the messages of an entry may be stored twice, so the reader skips those before its
- * cursor. If a file is missing or damaged, the reader continues with the next one, whose HEAD gives
- * the end of the gap. */
+ * After a crash, the messages of a log entry may be stored twice, so the reader skips messages that
+ * its cursor has already passed. If a file is missing or damaged, the reader continues with the
+ * next file, whose header record tells it up to which log index messages were lost. */
 #include "net/webhooks/backlog_read.h"
 
 #include <string.h>
@@ -22,11 +22,14 @@ struct backlog_reading {
     char bytes[];
 };
 
+/* Positions the cursor after the last message of the log entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index)
 {
     *p = (struct backlog_cursor){ .index = index, .number = UINT32_MAX };
 }
 
+/* Returns the index of the newest log entry whose messages have all been read. A message number of
+ * UINT32_MAX means that the entry p->index has been read completely. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 {
     return p->number == UINT32_MAX ? p->index : p->index - 1;
@@ -118,7 +121,8 @@ static void deliver_if_after_cursor(struct backlog_reading *r, const struct chan
     r->on->message(r->arg, m, false);
 }
 
-/* Processes one backlog record according to its kind, and advances the cursor. */
+/* Processes one backlog record: a header, a message or a progress record. A progress record gives
+ * the time of the following messages, and moves the cursor past its log entry. */
 static void handle_record(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
@@ -137,7 +141,8 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
     }
 }
 
-/* Skips the rest of a file that cannot be read. */
+/* Moves the cursor past the rest of a backlog file that cannot be read. If that is the newest file,
+ * marks it as damaged, so that the writer starts a new one. */
 static void skip_file(struct backlog *b, struct backlog_cursor *p)
 {
     b->damaged = b->damaged || (b->count > 0 && b->files[b->count - 1].id == p->file);
@@ -145,8 +150,8 @@ static void skip_file(struct backlog *b, struct backlog_cursor *p)
     p->jumped = true;
 }
 
-/* Processes the complete records that were read, and skips the rest of the file if it is
- * damaged. */
+/* Processes the complete records in a chunk that was read from a backlog file. Skips the rest of
+ * the file if a record is damaged or the file is shorter than expected. */
 static void decode_chunk(struct backlog_reading *r)
 {
     struct backlog_cursor *p = r->cursor;
@@ -194,6 +199,8 @@ static void job_run(struct env_job *job)
     }
 }
 
+/* Starts reading the next chunk of the backlog on a background thread. Returns NULL if there is
+ * nothing to read or memory runs out. */
 struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
                                      const struct backlog_handlers *on, void *arg)
 {

@@ -5,11 +5,16 @@
 #include "net/webhooks/backlog.h"
 
 struct backlog_cursor {
-    uint64_t index;  /* All log entries before this one have been read. */
-    uint32_t number; /* The next message of entry `index`, or UINT32_MAX if all have been read. */
+    uint64_t index; /* All log entries before this one have been read. */
+    /* The position of the next unread message within the log entry `index`, or UINT32_MAX if all
+     * messages of that entry have been read. */
+    uint32_t number;
     uint64_t file, at;
-    uint64_t time_ms; /* The time of the messages that follow, from the last REACH record. */
-    size_t wanted;    /* The size of the next record if it exceeds one read, or else 0. */
+    /* The timestamp for the next messages. It comes from the last progress (REACH) record that was
+     * read. */
+    uint64_t time_ms;
+    /* The size of the next record if it was larger than the whole last read, or else 0. */
+    size_t wanted;
     bool begun, jumped;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */
 };

@@ -1,9 +1,10 @@
-/* Builds webhook messages from a committed entry. store_order_changes() reports each seat in which
- * two versions of an order differ, together with the new version. Consecutive reports for one
- * version become one message.
+/* Builds webhook messages from a committed log entry. store_order_changes() calls back once for
+ * each seat of an order that changed, and passes the order as it was after the change. Consecutive
+ * callbacks for the same version of an order become one message.
  *
- * A leader's store may be a few entries ahead of the committed one. Orders appear as they were at
- * that entry, but event IDs and seat labels are the current ones, as in all live updates. */
+ * A leader's store may already contain a few entries after the committed one. Messages show orders
+ * as they were at the committed entry, but use the current event IDs and seat labels, as all live
+ * updates do. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -64,7 +65,8 @@ struct message_builder {
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
-    uint32_t ledger_first, ledger_count; /* The ledger entries that this log entry adds. */
+    /* The range of ledger entries, such as payments and refunds, that this log entry adds. */
+    uint32_t ledger_first, ledger_count;
     struct buf removed; /* The length-prefixed IDs of removed events, whose messages come last. */
     struct buf offers;  /* The length-prefixed IDs of the holds that a waiting list offered. */
     /* The check-ins as length-prefixed JSON objects. Their messages are emitted after the order
@@ -145,7 +147,8 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
         if (o->status == ORDER_EXPIRED) {
             return MESSAGE_EXPIRED;
         }
-        /* An order that is still held or booked has lost only some of its seats. */
+        /* This effect may free only some of the seats, and the order then stays held or booked.
+         * Freeing held seats is a release, and freeing booked seats is a cancellation. */
         return o->status == ORDER_HELD || o->status == ORDER_RELEASED ? MESSAGE_RELEASED
                                                                       : MESSAGE_CANCELLED;
     default: return MESSAGE_MOVED;
@@ -169,9 +172,9 @@ static void write_order(struct message_builder *t, int kind, const struct order 
     t->failed = t->failed || freed->failed;
 }
 
-/* Emits the message for the order whose seat changes have been collected in t->change. Does nothing
- * if no order is being collected, or if this version of the order is only an intermediate step
- * (ACT_STEP). */
+/* Emits the webhook message for the order whose seat changes have been collected in t->change. Does
+ * nothing if no changes were collected, or if they are only an intermediate step, such as the first
+ * half of a seat swap. */
 static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
@@ -219,7 +222,7 @@ static void on_change(void *arg, const struct change *c)
     uint32_t event = c->event != NULL ? c->event->number : 0;
     if (c->order != o->order) {
         flush_order_message(t);
-        o->order = c->order; /* NULL if a seat was blocked or unblocked */
+        o->order = c->order; /* The order is NULL if the change blocked or unblocked a seat. */
         o->event = event;
         o->same_seats = c->count == 0;
         buf_clear(&o->freed);
@@ -256,8 +259,9 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message. A removed event no longer has an event number, so its message is
- * delivered after all earlier messages of any event. */
+/* Emits an event.changed message for an event that was created, changed or removed. A removed event
+ * has no event number any more, so its message gets the number 0. Such a message is delivered only
+ * after all earlier messages. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -324,6 +328,9 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
     }
 }
 
+/* Builds the webhook messages of a committed log entry and passes each to `cb`, in this order:
+ * changed events, orders, check-ins, payments and refunds, removed events. Returns false if memory
+ * ran out. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg)
@@ -357,9 +364,9 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     while (reader_left(&r) > 0) {
         emit_event(&t, reader_bytes(&r));
     }
-    bool whole = acts_free(&t.acts);
+    bool acts_complete = acts_free(&t.acts);
     t.failed = t.failed || t.removed.failed || t.offers.failed || t.check_ins.failed ||
-               scratch.failed || !whole;
+               scratch.failed || !acts_complete;
     buf_free(&t.removed);
     buf_free(&t.offers);
     buf_free(&t.check_ins);
@@ -369,6 +376,9 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     return !t.failed;
 }
 
+/* Appends the webhook message which reports that the messages between the log entries `after` and
+ * `index` were lost. It lists the events that have changed since `after`. Returns false if there
+ * are none. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
     size_t changed = 0;

@@ -38,7 +38,7 @@ int message_kind_parse(struct span word); /* Returns the message kind that `word
 
 struct change_message {
     uint64_t index;   /* The index of the log entry that caused the message. */
-    uint64_t time_ms; /* That entry's time, or 0 if the backlog file does not record it. */
+    uint64_t time_ms; /* The time of the log entry, or 0 if the backlog file does not record it. */
     /* The message's position among those of its log entry, from 0. Messages that no webhook
      * subscribes to are counted too. */
     uint32_t number;
@@ -49,9 +49,10 @@ struct change_message {
     struct span body;
 };
 
-/* Calls `cb`, in order, for each message whose kind is in the bit mask `kinds`. Like
- * store_changes(), it must be called during a commit. A message is valid only during its callback.
- * Returns false if messages are missing for lack of memory. See policy_options for `venue_zone`. */
+/* Builds the webhook messages of a log entry, and calls `cb`, in order, for each one whose kind is
+ * in the bit mask `kinds`. Like store_changes(), it must be called while the entry is being
+ * committed. A message is valid only during its callback. `venue_zone` is the venue's time zone, as
+ * in policy_options. Returns false if messages are missing for lack of memory. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg);

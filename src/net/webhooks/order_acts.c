@@ -70,18 +70,18 @@ static void put_act(struct order_acts *a, int effect, struct span order)
 static void put_amendment(struct order_acts *a, const struct effect *f)
 {
     struct reader r;
-    struct order_act before;
-    bool belongs = false;
+    struct order_act earlier;
+    bool already_changed = false;
     reader_init(&r, a->list.data + a->begin, a->list.len - a->begin);
-    while (!belongs && next_act(&r, &before)) {
-        belongs = before.effect != EFFECT_ORDER_FIELDS && span_eq(before.order, f->id);
+    while (!already_changed && next_act(&r, &earlier)) {
+        already_changed = earlier.effect != EFFECT_ORDER_FIELDS && span_eq(earlier.order, f->id);
     }
     put_act(a, EFFECT_AMEND, f->id);
     buf_put_u8(&a->list, (f->set & SET_METADATA) != 0);
     buf_put_span(&a->list, f->text);
     buf_put_u8(&a->list, (f->set & SET_PRICE) != 0);
     buf_put_svarint(&a->list, f->price);
-    buf_put_u8(&a->list, belongs);
+    buf_put_u8(&a->list, already_changed);
 }
 
 /* Records an effect if it changes an order, and ignores it otherwise. */
@@ -123,6 +123,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
 static const struct order *apply_act(struct order_acts *a, const struct order *o,
                                      const struct order_act *act)
 {
+    /* Use the buffer that does not hold `o` itself. */
     struct buf *b = &a->amended[(const void *)o == a->amended[0].data];
     struct span metadata = act->has_metadata ? act->metadata : order_metadata(o);
     buf_clear(b);
@@ -143,9 +144,9 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     return copy;
 }
 
-/* Applies to the order `o` the changes of metadata, price and fields that follow in the same
- * transaction, and returns the result. `r` must be positioned after the recorded effect that
- * produced this version of the order. */
+/* Returns the order `o` with the later changes that the same transaction made to its metadata,
+ * price and fields. `r` reads the recorded effects that follow the one that produced `o`. The
+ * search stops at the order's next effect of any other kind. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {
@@ -162,17 +163,18 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return o;
 }
 
-/* Returns the kind of effect that produced the order version *o, and applies that transaction's
- * later amendments to *o. Returns 0 if there is no such effect, and ACT_STEP if the version needs
- * no message. `same_seats` is true if the seats did not change. */
+/* Finds the recorded effect that turned an order into the version *o, and returns the effect's
+ * kind. Also updates *o with later changes of metadata, price and fields from the same transaction.
+ * Returns 0 if no effect matches, and ACT_STEP if this version needs no webhook message of its own.
+ * `same_seats` is true if this version has the same seats as the previous one. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;
     struct order_act act;
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
-        bool moves = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
-        if (act.effect != EFFECT_ORDER_FIELDS && (moves || same_seats) &&
+        bool changes_seats = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
+        if (act.effect != EFFECT_ORDER_FIELDS && (changes_seats || same_seats) &&
             span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
             *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
@@ -185,9 +187,9 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
 /* Frees the recorded effects. Returns false if any were lost for lack of memory. */
 bool acts_free(struct order_acts *a)
 {
-    bool whole = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;
+    bool complete = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;
     buf_free(&a->list);
     buf_free(&a->amended[0]);
     buf_free(&a->amended[1]);
-    return whole;
+    return complete;
 }

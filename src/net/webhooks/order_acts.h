@@ -9,21 +9,24 @@
 #include "store/store.h"
 
 struct order_acts {
-    struct buf list;       /* The recorded effects on orders, encoded by order_acts.c. */
-    struct buf amended[2]; /* Storage for amended copies of an order. The two buffers alternate. */
+    struct buf list; /* The recorded effects on orders, encoded by order_acts.c. */
+    /* Storage for copies of an order with changed metadata, price or fields. Each copy is made from
+     * the previous one, so the two buffers are used in turn. */
+    struct buf amended[2];
     uint32_t transaction;
-    size_t begin; /* The offset in `list` of the current transaction. */
-    size_t taken; /* The offset after the effect that acts_find_cause() last returned. */
+    size_t begin; /* The offset in `list` at which the current transaction's effects start. */
+    size_t taken; /* The offset in `list` at which acts_find_cause() continues its search. */
 };
 
 void acts_begin(struct order_acts *a); /* Starts recording the effects of the next transaction. */
 void acts_put(struct order_acts *a, const struct effect *f);
-/* Returns the effect that produced this version of an order. `same_seats` means that the seats did
- * not change. Returns 0 for an effect that names no order, and ACT_STEP for an intermediate version
- * that needs no message.
+/* Finds the recorded effect that turned an order into the version *o, and returns its enum
+ * effect_kind. Pass `same_seats` as true if that version has the same seats as the previous one.
+ * Returns 0 if no recorded effect matches, and ACT_STEP if the version is an intermediate step that
+ * needs no webhook message.
  *
- * *o is replaced by the order with the amendments that the same transaction made after that effect.
- * It is valid until the next call. */
+ * If the same transaction then changed the order's metadata, price or fields, *o is replaced by a
+ * copy with those changes. The copy is valid until the next call. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o);
 #define ACT_STEP 0xff
 /* Frees the records. Returns false if any were lost for lack of memory. */

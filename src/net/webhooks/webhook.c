@@ -22,7 +22,9 @@
 
 /* After this many consecutive failures the receiver is considered down. */
 #define FAILS_MAX 3
-#define MISSED    UINT32_MAX /* The message number of a notice that messages were missed. */
+/* The message number that marks a "missed" notice, which tells the receiver that messages were
+ * lost. */
+#define MISSED    UINT32_MAX
 
 struct webhook_post {
     struct webhook_post *next;
@@ -122,13 +124,13 @@ static void on_read(void *arg)
     }
 }
 
-static const struct backlog_handlers found = { .message = on_message, .done = on_read };
+static const struct backlog_handlers read_handlers = { .message = on_message, .done = on_read };
 
 /* Starts reading more messages from the backlog if the queue of undelivered messages has space. */
 static void fill_window(struct webhook *w)
 {
     if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {
-        w->reading = backlog_read(w->o.backlog, &w->cursor, &found, w);
+        w->reading = backlog_read(w->o.backlog, &w->cursor, &read_handlers, w);
     }
 }
 
@@ -164,7 +166,8 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
     w->failed++;
     pause = ++w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
-    /* A parallel request may have received a longer Retry-After. */
+    /* Never shorten the pause, because a parallel request may have received a longer
+     * Retry-After. */
     w->pause_ms = until > w->pause_ms ? until : w->pause_ms;
     if (w->fails == FAILS_MAX) {
         log_warn("delivery to %s is failing: %s", w->o.config->name, w->last_text);
@@ -217,9 +220,8 @@ static void format_message_id(const struct webhook_post *p, char *out, size_t ca
 }
 
 /* Signs the queued message `p` and starts an HTTP POST of it to the webhook's URL, with the headers
- * of the Standard Webhooks specification. on_reply() gets the response. The request is marked
- * `own`, which exempts it from the limit on scripts' open requests. Returns 0, or an error if the
- * request could not be started. */
+ * of the Standard Webhooks specification. The request does not count toward the limit on scripts'
+ * open requests. Returns 0, or an error if the request could not be started. */
 static int call_receiver(struct webhook *w, struct webhook_post *p, struct error *e)
 {
     char id[64], id_header[96], time_header[64];
@@ -231,9 +233,9 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
     (void)snprintf(time_header, sizeof time_header, "webhook-timestamp: %llu",
                    (unsigned long long)seconds);
     buf_put_str(&signature, "webhook-signature: ");
-    bool done = webhook_sign(w->o.config->secrets, id, seconds, body, &signature);
+    bool is_signed = webhook_sign(w->o.config->secrets, id, seconds, body, &signature);
     buf_put_u8(&signature, 0);
-    if (!done || signature.failed) {
+    if (!is_signed || signature.failed) {
         buf_free(&signature);
         return error_set(e, ERR_INTERNAL, "the message cannot be signed");
     }

@@ -1,8 +1,9 @@
-/* Sends the backlog to one receiver, starting at a given entry.
+/* Sends the stored webhook messages (the backlog) to one receiver, starting at a given log entry.
  *
- * Messages of one event are sent one at a time, and those of different events in parallel. A 2xx
- * status acknowledges a message, and 410 stops the webhook. Anything else is retried with
- * exponential backoff. While the receiver is failing, only one request is open at a time. */
+ * The messages about one event are sent one at a time, and messages about different events in
+ * parallel. A 2xx status acknowledges a message, and 410 stops the webhook. Anything else is
+ * retried with exponential backoff. While the receiver is failing, only one request is open at a
+ * time. */
 #ifndef USHER_NET_WEBHOOK_H
 #define USHER_NET_WEBHOOK_H
 
@@ -39,15 +40,16 @@ struct webhook_state {
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
-    /* The number of messages read from the backlog so far. When this number changes, `delivered`
-     * should be saved in a new checkpoint. */
+    /* The number of messages read from the backlog so far. The checkpoint code uses it to tell real
+     * progress from log entries that had no messages. */
     uint64_t messages;
     uint64_t waiting;
-    uint64_t since_ms;     /* The time of the oldest undelivered message, or 0. */
-    uint64_t next_ms;      /* The time of the next attempt, or 0 if none is scheduled for later. */
-    uint64_t last_ms;      /* The time of the last response or error, or 0. */
-    const char *last;      /* The last response's status or error, such as "204". */
-    uint64_t sent, failed; /* The successful and failed attempts since the node started. */
+    uint64_t since_ms; /* The time of the oldest undelivered message, or 0. */
+    uint64_t next_ms;  /* The time of the next attempt, or 0 if none is scheduled for later. */
+    uint64_t last_ms;  /* The time of the last response or error, or 0. */
+    const char *last;  /* The last response's status or error, such as "204". */
+    /* The numbers of successful and of failed delivery attempts since the node started. */
+    uint64_t sent, failed;
 };
 void webhook_state(const struct webhook *w, struct webhook_state *out);
 

@@ -41,6 +41,7 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     return true;
 }
 
+/* Returns the time at which an operator last ran `webhooks --retry` for this webhook, or 0. */
 uint64_t checkpoint_read_retry(const struct tracked_webhook *x)
 {
     struct span json;
@@ -79,6 +80,8 @@ static uint64_t delivered_index(const struct tracked_webhook *x, const struct we
     return x->ended ? x->checkpoint_index : s->delivered;
 }
 
+/* Appends a webhook's delivery progress and status as the JSON object that is stored as its
+ * checkpoint. */
 void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_put_u8(b, '{');
@@ -161,11 +164,12 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
-        /* A checkpoint that was saved during a delivery attempt lacks the time of the next
-         * attempt. */
+        /* Save again once the time of the next retry is known. The last checkpoint lacks that time
+         * if it was saved while a delivery attempt was running. */
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
+    /* The webhook is idle. Save only if the log has grown past the checkpoint's own log entry. */
     return index > x->checkpoint_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 

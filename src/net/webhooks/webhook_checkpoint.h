@@ -23,10 +23,12 @@ struct tracked_webhook {
     /* `ended_ms` is the time at which a 410 response stopped the webhook. `retried` is the time of
      * the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
-    /* The newest committed checkpoint, and the state that it recorded. */
+    /* These fields describe the newest committed checkpoint. `checkpoint_failing` and
+     * `checkpoint_ended` are the webhook status that it recorded. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
     uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;
-    /* The checkpoint that is being saved. */
+    /* `saving` is true while a checkpoint is being saved, and `saved` is the state that it records.
+     * `failed` is true if the last attempt to save one failed. */
     bool saving, failed;
     struct webhook_state saved;
     uint64_t saved_index;

@@ -16,32 +16,34 @@ static bool sign_with(const char *secret, struct span text, struct buf *out)
     struct buf key = BUF_INIT;
     unsigned char mac[EVP_MAX_MD_SIZE];
     unsigned len = 0;
-    size_t mark = strlen(SECRET_MARK);
-    bool done = strncmp(secret, SECRET_MARK, mark) == 0 &&
-                base64_read(&key, span_of(secret + mark)) &&
-                HMAC(EVP_sha256(), key.data, (int)key.len, (const unsigned char *)text.data,
-                     text.len, mac, &len) != NULL;
+    size_t prefix_len = strlen(SECRET_MARK);
+    bool ok = strncmp(secret, SECRET_MARK, prefix_len) == 0 &&
+              base64_read(&key, span_of(secret + prefix_len)) &&
+              HMAC(EVP_sha256(), key.data, (int)key.len, (const unsigned char *)text.data, text.len,
+                   mac, &len) != NULL;
     buf_free(&key);
-    if (done) {
+    if (ok) {
         buf_put_str(out, "v1,");
         base64_put(out, span_make((const char *)mac, len));
     }
-    return done && !out->failed;
+    return ok && !out->failed;
 }
 
+/* Appends a Standard Webhooks signature of "ID.SECONDS.BODY" for each of the secrets, separated by
+ * spaces. Returns false if a secret is invalid or memory runs out. */
 bool webhook_sign(char *const *secrets, const char *id, uint64_t seconds, struct span body,
                   struct buf *out)
 {
     struct buf text = BUF_INIT;
     buf_printf(&text, "%s.%llu.", id, (unsigned long long)seconds);
     buf_put(&text, body.data, body.len);
-    bool done = !text.failed;
-    for (char *const *secret = secrets; done && *secret != NULL; secret++) {
+    bool ok = !text.failed;
+    for (char *const *secret = secrets; ok && *secret != NULL; secret++) {
         if (secret != secrets) {
             buf_put_u8(out, ' ');
         }
-        done = sign_with(*secret, buf_span(&text), out);
+        ok = sign_with(*secret, buf_span(&text), out);
     }
     buf_free(&text);
-    return done;
+    return ok;
 }

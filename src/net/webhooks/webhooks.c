@@ -45,7 +45,7 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* Starts delivery for a webhook from its saved checkpoint. If a 410 response has stopped the
  * webhook ("ended"), it stays stopped unless an operator has requested a retry since then. */
-static void begin(struct webhooks *w, struct tracked_webhook *x)
+static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
     bool known = checkpoint_read(x, &checkpoint);
@@ -58,7 +58,8 @@ static void begin(struct webhooks *w, struct tracked_webhook *x)
     if (x->ended) {
         x->has_checkpoint = x->checkpoint_ended = true;
     } else {
-        /* Changes that happened while the webhook was stopped are not delivered. */
+        /* If the webhook was stopped by a 410 response and has now been restarted, start at the
+         * current log index. Changes from the time in between are not delivered. */
         uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
         webhook_begin(x->webhook, known ? index : w->first);
     }
@@ -84,14 +85,14 @@ static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
     }
 }
 
-/* Starts a webhook if necessary, acts on a requested retry and saves its checkpoint. Only the
- * leader calls this. */
+/* Performs the leader's periodic check of one webhook. Starts sending if it has not begun, handles
+ * an operator's `webhooks --retry`, and saves the delivery progress if a checkpoint is due. */
 static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
     if (!s.sending && !s.ended && !x->ended) {
-        begin(w, x);
+        start_from_checkpoint(w, x);
     } else {
         handle_retry_request(w, x);
     }
@@ -108,18 +109,18 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
  * may hold uncommitted ones. Nothing is removed while a webhook has no checkpoint. */
 static void drop_delivered(struct webhooks *w)
 {
-    uint64_t least = UINT64_MAX;
+    uint64_t lowest_index = UINT64_MAX;
     for (size_t i = 0; i < w->count; i++) {
         const struct tracked_webhook *x = &w->list[i];
         struct webhook_checkpoint checkpoint = { 0 };
         bool known = w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
         uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
-        if (checkpoint.ended_ms == 0 && !x->ended && (!known || index < least)) {
-            least = known ? index : 0;
+        if (checkpoint.ended_ms == 0 && !x->ended && (!known || index < lowest_index)) {
+            lowest_index = known ? index : 0;
         }
     }
-    if (least != UINT64_MAX) {
-        backlog_drop(w->backlog, least);
+    if (lowest_index != UINT64_MAX) {
+        backlog_drop(w->backlog, lowest_index);
     }
 }
 
@@ -129,26 +130,26 @@ static void on_tick(void *arg)
     struct webhooks *w = arg;
     struct cluster_status st;
     cluster_status(w->o.cluster, &st);
-    bool waits = w->role == ROLE_LEADER && !st.ready;
+    bool leader_not_ready = w->role == ROLE_LEADER && !st.ready;
     for (size_t i = 0; i < w->count && w->role == ROLE_LEADER && st.ready; i++) {
         check_webhook(w, &w->list[i]);
     }
     backlog_finish_entry(w->backlog, st.applied);
     backlog_tick(w->backlog);
     drop_delivered(w);
-    w->o.env->ops->timer_start(w->timer, waits ? SOON_MS : TICK_MS);
+    w->o.env->ops->timer_start(w->timer, leader_not_ready ? SOON_MS : TICK_MS);
 }
 
 /* Starts delivery shortly after this node becomes the leader, and stops it when the node loses
  * leadership. */
 void webhooks_role(struct webhooks *w, int role)
 {
-    bool was = w->role == ROLE_LEADER;
+    bool was_leader = w->role == ROLE_LEADER;
     w->role = role;
-    if (role == ROLE_LEADER && !was && !w->stopped) {
+    if (role == ROLE_LEADER && !was_leader && !w->stopped) {
         w->o.env->ops->timer_start(w->timer, SOON_MS);
     }
-    for (size_t i = 0; i < w->count && was && role != ROLE_LEADER; i++) {
+    for (size_t i = 0; i < w->count && was_leader && role != ROLE_LEADER; i++) {
         webhook_end(w->list[i].webhook);
         w->list[i].ended = false;
     }
@@ -167,6 +168,8 @@ static void on_grown(void *arg)
 
 static void on_message(void *arg, const struct change_message *m) { backlog_put(arg, m); }
 
+/* Adds the webhook messages of a committed log entry to the backlog. If they cannot all be built,
+ * the entry is recorded as a gap. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
 {
     if (!backlog_needs_entry(w->backlog, index)) {
@@ -189,6 +192,8 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
 
 /* ---- Status and metrics ---------------------------------------------------------------------- */
 
+/* Appends a JSON array that describes each webhook. The member "here" is its live state on this
+ * node, and "noted" is its stored checkpoint. Either may be null. */
 void webhooks_json(const struct webhooks *w, struct buf *out)
 {
     buf_put_u8(out, '[');
@@ -315,7 +320,7 @@ void webhooks_stop(struct webhooks *w)
 void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        /* The write of a checkpoint may be pending. */
+        /* Cancel the request that saves a checkpoint, in case one is pending. */
         service_cancel(w->o.service, &w->list[i].request);
         webhook_free(w->list[i].webhook);
         buf_free(&w->list[i].text);

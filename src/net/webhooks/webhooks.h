@@ -29,13 +29,14 @@ int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct
 /* Stops sending, so that the cluster can be closed. Worker jobs may still complete afterwards. */
 void webhooks_stop(struct webhooks *w);
 void webhooks_free(struct webhooks *w);
-/* The handlers for service_events. */
+/* These pass the service's notifications (struct service_events) to the webhooks: a committed log
+ * entry, a change of this node's Raft role, and a restored snapshot. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry);
 void webhooks_role(struct webhooks *w, int role);
 void webhooks_restored(struct webhooks *w, const struct store *store);
-/* Appends a JSON list with the fields "webhook", "url", "here" and "noted" for each webhook. "here"
- * is the live state if this node is sending, and "noted" is the stored checkpoint. Either may be
- * null. */
+/* Appends a JSON array with one object for each webhook. Besides "webhook" and "url", each object
+ * has the members "here" and "noted". "here" is the live delivery state if this node is sending,
+ * and "noted" is the stored checkpoint. Either may be null. */
 void webhooks_json(const struct webhooks *w, struct buf *out);
 /* Appends the delivery metrics in the Prometheus text format. */
 void webhooks_metrics(const struct webhooks *w, struct buf *out);
