@@ -76,9 +76,9 @@ size_t resp_conn_unsent(const struct resp_conn *c) { return queued_in_stream(c) 
  * changes. */
 static void update_unsent_total(struct resp_conn *c)
 {
-    size_t now = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
-    c->server->unsent += now - c->counted_unsent;
-    c->counted_unsent = now;
+    size_t unsent = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
+    c->server->unsent += unsent - c->counted_unsent;
+    c->counted_unsent = unsent;
 }
 
 /* Closes the connection immediately, without sending its pending responses. */
@@ -177,6 +177,8 @@ static void drain_check(struct resp *r)
     }
 }
 
+/* Starts a graceful shutdown: each connection finishes the requests that it has already read, and
+ * then closes. Calls `cb` when no connection is left. */
 void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
 {
     r->draining = true;
@@ -199,13 +201,15 @@ static void drop_slow_client(struct resp_conn *c)
 }
 
 /* Disconnects the client with the most unsent output if the total for all clients is over the
- * limit. Without this, many clients that each stay below their own limit could exhaust memory. */
+ * limit. Without this, many clients that each stay below their own limit could exhaust memory. The
+ * caller may pass any connection of the server as `largest`. */
 static void drop_largest_backlog(struct resp_conn *largest)
 {
     struct resp *r = largest->server;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        if (c->counted_unsent >
-            0) { /* Send first, because recent output may fit into the socket right now. */
+        if (c->counted_unsent > 0) {
+            /* Try to send first, so that output that fits into the socket right now does not count
+             * against the client. */
             c->stream_ops->stream_push(c->stream);
             update_unsent_total(c);
         }
@@ -235,6 +239,7 @@ static void write_out(struct resp_conn *c)
     c->stalled_bytes = c->stream_ops->stream_queued(c->stream);
     c->writing = c->stalled_bytes > 0;
     if (c->writing) {
+        /* The added 1 keeps the time nonzero, because 0 means that no output is waiting. */
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
         c->pushed_sending = c->pushed_out;
     }
@@ -281,10 +286,11 @@ static void on_flush(void *arg)
     if (!c->reading && resp_conn_can_parse(c)) {
         resume_reading(c);
     }
-    /* After end of file, all remaining input has been parsed unless flow control stopped the
-     * parser. */
-    bool last = c->ending || (c->eof && resp_conn_can_parse(c));
-    if (!c->closing && last && c->pending == 0 && is_output_empty(c) && !drain_linger(c)) {
+    /* No more requests will come if the connection is ending, or if the client has closed its side
+     * and the parser is not paused. A paused parser may still hold requests. */
+    bool no_more_requests = c->ending || (c->eof && resp_conn_can_parse(c));
+    if (!c->closing && no_more_requests && c->pending == 0 && is_output_empty(c) &&
+        !drain_linger(c)) {
         resp_conn_kill(c);
     }
 }
@@ -308,8 +314,8 @@ static void on_ended(void *arg)
         resp_conn_kill(c);
         return;
     }
-    /* A half-closed client still gets its responses. A console or a subscriber that half-closes is
-     * treated as gone. */
+    /* A client that has closed only its sending side still gets its responses. A console or a
+     * subscriber that does so is disconnected instead. */
     resends_record_lost(c);
     c->eof = true;
     resp_conn_set_reading(c, false);
@@ -403,9 +409,9 @@ static bool is_stalled(struct resp_conn *c, uint64_t now)
  * subscriptions or pending requests. */
 static bool is_idle_unauthenticated(const struct resp_conn *c, uint64_t now)
 {
-    bool open = c->authenticated || access_count(c->server->o.access) == 0 || c->subs != NULL ||
-                c->pending > 0;
-    return !open && now >= c->last_request_ms + UNAUTHENTICATED_MS;
+    bool exempt = c->authenticated || access_count(c->server->o.access) == 0 || c->subs != NULL ||
+                  c->pending > 0;
+    return !exempt && now >= c->last_request_ms + UNAUTHENTICATED_MS;
 }
 
 /* Returns true if a connection should be closed because the client has stopped reading, is idle

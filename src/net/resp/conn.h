@@ -28,7 +28,7 @@ enum request_state {
     REQUEST_AUTH,     /* A background thread is checking the password. Parsing is paused. */
     REQUEST_WAITING,  /* A console statement that is waiting for an earlier one. */
     REQUEST_RUNNING,  /* A console statement or a backup that is running. */
-    REQUEST_DEFERRED, /* A part of an EXEC or BATCH that has not started yet. */
+    REQUEST_DEFERRED, /* A command inside an EXEC or BATCH that has not started yet. */
 };
 
 struct resp_request {
@@ -44,9 +44,11 @@ struct resp_request {
     /* True if the request is one of the commands in an EXEC or BATCH. Its response is then an
      * element of the array that the EXEC or BATCH returns. */
     bool part;
-    bool write;     /* True for a write that resend detection tracks (see resend_detection.c). */
-    bool at_leader; /* True if the leader runs it in the transaction of an EXEC after WATCH. */
-    bool push;      /* True if this is a queued push message, not a client's request. */
+    bool write; /* True for a write that resend detection tracks (see resend_detection.c). */
+    /* True if this command belongs to an EXEC after WATCH, and is sent to the leader as part of
+     * that EXEC's transaction. */
+    bool at_leader;
+    bool push; /* True if this is a queued push message, not a client's request. */
 };
 
 /* Parser state for the request that is being read (see parse.c). */
@@ -65,8 +67,8 @@ struct subscription {
     struct subscription *next;
     struct resp_conn *conn;
     struct watch *watch; /* Set for a channel of the form event:ID. */
-    /* Set for a channel of the form event:ID:INDEX. For a Sentinel channel, both `watch` and
-     * `reader` are NULL. */
+    /* Reads the changes for a channel of the form event:ID:INDEX, and is NULL otherwise. A Sentinel
+     * channel such as +switch-master has neither `watch` nor `reader`. */
     struct event_reader *reader;
     /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
     uint64_t after;
@@ -77,7 +79,7 @@ struct subscription {
 struct guard {
     struct guard *next;
     struct event_guard known;
-    bool fresh; /* True while the WATCH that added it is waiting for the leader. */
+    bool fresh; /* True until the leader has responded to the WATCH that named this event. */
     size_t event_len;
     char event[];
 };
@@ -97,8 +99,10 @@ struct conn_backup;
 /* Per-connection state for detecting writes that a client library resends automatically (see
  * resend_detection.c). */
 struct resend_state {
-    uint64_t window_ms; /* The user's `resends` setting. */
-    uint64_t *writes;   /* Hashes of the writes that arrived before any write had completed. */
+    /* The time within which a repeated write counts as a resend (the user's `resends` setting), or
+     * 0 if the user has no such setting. */
+    uint64_t window_ms;
+    uint64_t *writes; /* Hashes of the writes that arrived before any write had completed. */
     size_t count, cap;
     bool write_completed; /* True once a write has completed. Later writes cannot be resends. */
 };
@@ -111,7 +115,8 @@ struct lost_writes {
     struct {
         uint64_t hash, at_ms;
     } list[LOST_WRITES];
-    size_t count;       /* Total number recorded. Only the newest LOST_WRITES are kept. */
+    /* The number of writes ever recorded. `list` keeps only the newest LOST_WRITES of them. */
+    size_t count;
     uint64_t warned_ms; /* Time of the last warning, or 0 if none. */
 };
 
@@ -124,24 +129,26 @@ struct resp_conn {
     struct resp_input in;
 
     QUEUE(struct resp_request) requests;
-    size_t pending;               /* Number of requests in the list. */
-    size_t pending_bytes;         /* Total size of their arguments. */
-    uint64_t appended, collected; /* Total number of requests added to and removed from the list. */
-    struct resp_request *next_part; /* The next part of an EXEC or BATCH to run. */
-    size_t parts_running;           /* Number of parts that are running. */
-    bool parts_write;               /* True if the running parts are writes. */
-    /* Length of `out` while it holds only the array header of an EXEC or BATCH. The header is not
-     * sent until the array's first element has been added. */
+    size_t pending;       /* Number of requests in the list. */
+    size_t pending_bytes; /* Total size of the queued requests' arguments. */
+    /* The total numbers of requests that were ever added to the queue and removed from it. */
+    uint64_t appended, collected;
+    struct resp_request *next_part; /* The next command of an EXEC or BATCH to run. */
+    size_t parts_running; /* The number of commands of an EXEC or BATCH that are running. */
+    bool parts_write;     /* True if the running commands of an EXEC or BATCH are writes. */
+    /* The array header of an EXEC or BATCH response is not sent before its first element. While the
+     * output buffer holds only such a header, this is the header's length. Otherwise it is 0. */
     size_t lone_header_len;
     struct multi multi;
 
     struct buf out; /* Output that has not been passed to the stream yet. */
-    /* Unsent bytes of push messages, by location: in `out`, in the stream (an upper bound) and in
-     * the list of requests. */
+    /* Unsent bytes of pub/sub push messages: those in the output buffer, those passed to the stream
+     * (an upper bound), and those queued behind pending responses. */
     size_t pushed_out, pushed_sending, pushed_queued;
     /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
     bool writing;
-    size_t counted_unsent; /* This connection's share of server->unsent. */
+    /* The number of unsent bytes that this connection has added to the total in server->unsent. */
+    size_t counted_unsent;
 
     struct policy_user user;
     /* Newest log index seen, so that the connection reads its own writes (see request.h). */
@@ -154,7 +161,7 @@ struct resp_conn {
     uint64_t last_request_ms; /* Time of the last request, or accepted_ms if there was none. */
     uint64_t partial_ms;      /* Time since which a request has been incomplete, or 0. */
     uint64_t stalled_ms;      /* Time of the last progress in sending pending output, or 0. */
-    size_t stalled_bytes;     /* Bytes queued in the stream when stalled_ms was last set. */
+    size_t stalled_bytes;     /* The stream's unsent bytes at the last check for progress. */
     struct buf name;          /* The name set by CLIENT SETNAME. */
     struct auth_job *auth;
 
@@ -183,8 +190,10 @@ struct resp {
     uint64_t next_id;
     size_t others_up; /* Number of other reachable nodes at the last sentinel_sweep(). */
     struct lost_writes lost;
-    uint64_t unique;        /* Counter that makes generated request IDs unique. */
-    char last_non_verb[16]; /* Cache of the last command name that was not in the verb table. */
+    uint64_t unique; /* Counter that makes generated request IDs unique. */
+    /* The last command name that was not a protocol-level command such as PING. It is cached so
+     * that a repeated command skips the table lookup. */
+    char last_non_verb[16];
     size_t last_non_verb_len;
     uint64_t started_ms, commands, commands_counted, commands_last_s;
     /* Queued password checks. The first one is running on a background thread. */
@@ -280,15 +289,16 @@ bool push_parse_channel(struct span channel, struct span *event);
 void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
-/* Adds a generated request ID to a write that has none, if the user has `resends` configured.
- * `skip` is the position of the command name in req->argv. */
+/* Adds a generated request ID to a write that has none, so that an automatic resend does not run
+ * twice. This applies only if the user has the profile setting `resends`. `skip` is the position of
+ * the command name in req->argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip);
 /* Records the pending writes of a client that has disconnected. */
 void resends_record_lost(struct resp_conn *c);
 void resends_free(struct resp_conn *c);
 
 /* console_verbs.c */
-/* Starts the next statement, or resumes a paused one. */
+/* Starts the connection's next console statement, or resumes a paused one. */
 void console_pump(struct resp_conn *c);
 void console_free(struct resp_conn *c);
 /* Returns true if the connection is running something that must stop when the client disconnects: a

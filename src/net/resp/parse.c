@@ -16,7 +16,9 @@
 #include "base/mem.h"
 #include "net/resp/conn.h"
 
-/* These are Redis's own limits. A larger number is a protocol error, not an oversized request. */
+/* Redis's own limits on the number of arguments and on an argument's length. Exceeding them is a
+ * protocol error that closes the connection, whereas a request that only exceeds Usher's lower
+ * limits is skipped. */
 #define COUNT_MAX  (1024 * 1024)
 #define LENGTH_MAX (512 * 1024 * 1024)
 #define DIGITS_MAX 10
@@ -43,8 +45,8 @@ bool resp_conn_can_parse(const struct resp_conn *c)
 /* Returns the maximum size of a request, which is smaller until the client has authenticated. */
 static size_t request_size_limit(const struct resp_conn *c)
 {
-    bool open = c->authenticated || access_count(c->server->o.access) == 0;
-    return open ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
+    bool trusted = c->authenticated || access_count(c->server->o.access) == 0;
+    return trusted ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
 }
 
 /* Queues an error response, ends the connection and returns PARSE_BAD. */
@@ -260,6 +262,9 @@ static enum parsed end_array(struct resp_conn *c)
 
 /* ---- Inline commands ------------------------------------------------------------- */
 
+/* Splits an inline command into the arguments of `req`. Spaces and tabs separate arguments, except
+ * inside single or double quotes. Returns false if a quote is not closed, there are too many
+ * arguments or memory runs out. */
 bool parse_line(struct resp_request *req, const char *p, const char *end)
 {
     while (true) {
@@ -271,15 +276,15 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
         }
         size_t from = req->arg_bytes.len;
         char quote = *p == '"' || *p == '\'' ? *p++ : 0;
-        const char *plain = p;
+        const char *uncopied = p;
         while (p < end && (quote != 0 ? *p != quote : *p != ' ' && *p != '\t')) {
             if (quote == '"' && *p == '\\' && p + 1 < end) {
-                buf_put(&req->arg_bytes, plain, (size_t)(p - plain));
-                plain = ++p; /* The character after the backslash is taken literally. */
+                buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
+                uncopied = ++p; /* The character after the backslash is taken literally. */
             }
             p++;
         }
-        buf_put(&req->arg_bytes, plain, (size_t)(p - plain));
+        buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
         if (quote != 0 && p++ == end) {
             return false;
         }
@@ -356,10 +361,13 @@ static void parse(struct resp_conn *c, struct input *in)
 static void start_partial_timeout(struct resp_conn *c)
 {
     if (resp_conn_can_parse(c) && !between_requests(c) && c->partial_ms == 0) {
+        /* The added 1 keeps the time nonzero, because 0 means that no timeout is running. */
         c->partial_ms = uv_now(c->server->o.loop) + 1;
     }
 }
 
+/* Continues parsing the input that was buffered earlier because it was incomplete or the connection
+ * was paused. */
 void parse_buffered(struct resp_conn *c)
 {
     struct resp_input *r = &c->in;
@@ -391,6 +399,8 @@ static void buffer_input(struct resp_conn *c, const char *bytes, size_t len)
     }
 }
 
+/* Parses bytes that were received from a RESP client, and buffers those that cannot be parsed
+ * yet. */
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
 {
     if (c->in.rest.len > 0) {

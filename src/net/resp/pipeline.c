@@ -113,6 +113,8 @@ void resp_complete(struct resp_request *req)
     resp_conn_schedule_flush(c);
 }
 
+/* Moves buffered responses to the connection's output in request order, and frees the completed
+ * requests. Stops at the first request that is still running. */
 void resp_collect_responses(struct resp_conn *c)
 {
     while (c->requests.first != NULL) {

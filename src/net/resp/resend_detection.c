@@ -3,13 +3,13 @@
  * received the first response.
  *
  * If the user has `resends` in the profile, each write gets a generated ID (see
- * service/requests/resend.h). The ID tells the leader whether the write may be a resend, which is
- * the case if it arrives on a new connection before any write on that connection has completed. A
- * client that has received a response is sending new requests, so identical writes after that point
- * are each executed.
+ * service/requests/resend.h). The ID tells the leader whether the write may be a resend. That is
+ * the case if it arrives on a new connection before any write on that connection has completed.
+ * Once a client has received a response, it is sending new requests, so later identical writes are
+ * each executed.
  *
- * If the user has no `resends`, a write that arrives again after its client disconnected without a
- * response is reported in the log and by `doctor`, with advice. */
+ * If the user has no `resends` setting, the repeated write is executed. The node only reports it,
+ * with advice, in the log and in the output of `doctor`. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -35,7 +35,8 @@ static bool has_request_id(const struct resp_request *req)
     return false;
 }
 
-/* Returns true if the argument at position `skip` names a transaction command that writes. */
+/* Returns true if the request runs a command that changes the replicated state. `skip` is the
+ * position of the command name in req->argv. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req, size_t skip)
 {
     const struct command_def *def =
@@ -43,8 +44,8 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req, 
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* Records a write's hash. Returns how many identical writes, including this one, the connection has
- * sent before its first write completed. */
+/* Adds a write's hash to the connection's list of possible resends. Returns how often that hash is
+ * now in the list. */
 static unsigned count_identical(struct resend_state *r, uint64_t hash)
 {
     unsigned n = 1;
@@ -85,9 +86,10 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
     }
 }
 
-/* Adds a generated request ID to a write that has none, if the user has `resends` configured.
- * Without `resends`, only logs a warning if the write repeats a write from a lost connection.
- * `skip` is the position of the command name in argv. */
+/* Adds a generated request ID to a write that has none, so that the leader can recognize an
+ * automatic resend. This applies only if the user has the profile setting `resends`. For other
+ * users, the function only warns if the write repeats one from a lost connection. `skip` is the
+ * position of the command name in argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
     struct resend_state *r = &c->resends;
@@ -104,13 +106,13 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t ski
         warn_if_lost(c, req, hash);
         return;
     }
-    char text[RESEND_ID_BYTES];
+    char id_text[RESEND_ID_BYTES];
     struct resend id = { .window_ms = r->window_ms,
                          .back = may_be_resend ? count_identical(r, hash) : 0,
                          .name = hash64(c->name.data, c->name.len),
                          .unique = c->server->unique++ };
-    resend_id(&id, text);
-    if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(text))) {
+    resend_id(&id, id_text);
+    if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(id_text))) {
         request_resolve_args(req);
     }
 }

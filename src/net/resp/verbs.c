@@ -140,10 +140,12 @@ const struct resp_verb *verb_at(size_t i)
 }
 
 /* Returns true if the request should run a registered command instead of the protocol-level command
- * `v` that has the same name. This happens because a user may have defined a command before Usher
- * added `v`, and because the console has its own `watch ID` command. */
-static bool is_command(const struct resp_conn *c, const struct resp_request *req,
-                       const struct resp_verb *v)
+ * `v` of the same name. There are two such cases:
+ * - `watch ID` is a console command, whereas `WATCH event:ID` is the Redis command.
+ * - A user-defined command keeps its name if Usher later added a protocol-level command with that
+ *   name (VERB_YIELDS). */
+static bool prefers_registered_command(const struct resp_conn *c, const struct resp_request *req,
+                                       const struct resp_verb *v)
 {
     struct span event;
     if ((v->flags & VERB_EVENTS) != 0) {
@@ -158,7 +160,7 @@ const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {
         /* This function runs for every booking, so it first compares only the first letter, which
-         * rules out most verbs. */
+         * rules out most entries. The mask 0x5f converts a letter to upper case. */
         if ((name.data[0] & 0x5f) == verbs[i].name[0] && text_ieq(name, span_of(verbs[i].name))) {
             return &verbs[i];
         }
@@ -166,8 +168,8 @@ const struct resp_verb *verb_named(struct span name)
     return NULL;
 }
 
-/* Finds a verb by name. The last name that was not a verb is cached, because clients usually repeat
- * the same command and the table is long. */
+/* Finds a protocol-level command by name, or returns NULL. The last name that was not found is
+ * cached, because clients usually repeat the same command and the table is long. */
 static const struct resp_verb *find_verb_cached(struct resp *r, struct span name)
 {
     if (span_eq(name, span_make(r->last_non_verb, r->last_non_verb_len))) {
@@ -181,10 +183,12 @@ static const struct resp_verb *find_verb_cached(struct resp *r, struct span name
     return v;
 }
 
+/* Returns the protocol-level command (such as PING) that the request names, or NULL if the request
+ * is for a registered command. */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req)
 {
     const struct resp_verb *v = find_verb_cached(c->server, req->argv[0]);
-    return v != NULL && !is_command(c, req, v) ? v : NULL;
+    return v != NULL && !prefers_registered_command(c, req, v) ? v : NULL;
 }
 
 /* Returns 0 if the connection's user has the access level, or else ERR_NOAUTH or ERR_NOPERM. */
@@ -200,6 +204,8 @@ static int verb_check_access(const struct resp_conn *c, const char *name, int ac
     return e->code;
 }
 
+/* Checks that the connection's user may run the protocol-level command `v`, and that the request
+ * has a valid number of arguments. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e)
 {
@@ -212,8 +218,8 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
             name[n] = (char)(v->name[n] == '.' ? '.' : v->name[n] | 0x20);
         }
-        /* Client libraries match the following message, with the name in lower case. */
         name[n] = 0;
+        /* Client libraries expect exactly this Redis message, with the name in lower case. */
         (void)error_set(e, ERR_BADARG, "wrong number of arguments for '%s' command", name);
         error_hint(e, "usage: %s", v->usage);
         return e->code;
@@ -254,6 +260,8 @@ void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip)
     };
 }
 
+/* Checks and runs the protocol-level command `v`. If `v` is NULL, submits the request to the
+ * service as a registered command. */
 void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct error e;
@@ -267,6 +275,8 @@ void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_v
     }
 }
 
+/* Runs one parsed request, or queues it if a MULTI block is open. As in Redis, a RESP2 connection
+ * with subscriptions may run only a few commands. */
 void verb_dispatch(struct resp_conn *c, struct resp_request *req)
 {
     const struct resp_verb *v = verb_find(c, req);

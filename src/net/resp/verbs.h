@@ -6,19 +6,21 @@
 #include "net/resp/conn.h"
 
 enum verb_flags {
-    /* The verb is allowed inside MULTI and BATCH. Such a verb must return exactly one response,
-     * immediately. */
+    /* This protocol-level command is allowed inside MULTI and BATCH. It must return exactly one
+     * response, immediately. */
     VERB_QUEUED = 1,
     VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
-    /* The request is treated as this verb only if its first argument is `event:ID`. */
+    /* This protocol-level command applies only if its first argument has the form `event:ID`. Other
+     * requests go to the registered command of the same name. */
     VERB_EVENTS = 16,
 };
 
 struct resp_verb {
     const char *name;
-    /* These counts include the verb's name. A maximum of 0 means no limit. */
+    /* The minimum and maximum number of arguments, including the command name. A maximum of 0 means
+     * no limit. */
     size_t argc_min, argc_max;
     int access; /* The required enum access_level. */
     unsigned flags;
@@ -29,14 +31,14 @@ struct resp_verb {
 /* Returns the verb at position `i` of the table, or NULL if `i` is past the last verb. */
 const struct resp_verb *verb_at(size_t i);
 const struct resp_verb *verb_named(struct span name);
-/* Returns the verb that `req` names, or NULL if the request should go to the service as a command.
- */
+/* Returns the protocol-level command (such as PING) that `req` names, or NULL if the request is for
+ * a registered command and should go to the service. */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req);
 /* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e);
-/* Runs the verb `v`, which is the result of verb_find(). If `v` is NULL, submits the request to the
- * service. */
+/* Runs the protocol-level command `v`, which is the result of verb_find(). If `v` is NULL, submits
+ * the request to the service instead. */
 void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v);
 /* Fills req->request for service_submit(), leaving out the first `skip` arguments. */
 void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
+/* Implements CLIENT and its subcommands SETNAME, GETNAME, ID and SETINFO. */
 void admin_client(struct resp_conn *c, struct resp_request *req)
 {
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
@@ -36,8 +37,8 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
 
 /* ---- COMMAND --------------------------------------------------------------------- */
 
-/* Returns true if COMMAND lists this verb. It lists Redis verbs and registry commands, but not the
- * USHER.* verbs. */
+/* Returns true if the output of COMMAND includes this protocol-level command. The USHER.* commands
+ * are left out. */
 static bool is_listed(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
 
 /* Returns how many entries COMMAND lists: the registered commands and the protocol-level ones. */
@@ -88,7 +89,8 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
     put_int(b, 0);
     put_set(b, c->resp3, 1);
     put_simple(b, reads ? "@read" : "@write");
-    put_array(b, 0); /* Tips, key specifications and subcommands are empty. */
+    /* The last three fields (tips, key specifications and subcommands) are empty. */
+    put_array(b, 0);
     put_array(b, 0);
     put_array(b, 0);
 }

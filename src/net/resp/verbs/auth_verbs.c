@@ -40,7 +40,7 @@ static void job_free(struct auth_job *j)
 }
 
 /* Returns a buffer's contents as a span whose pointer is never NULL. */
-static struct span view(const struct buf *b)
+static struct span non_null_span(const struct buf *b)
 {
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
@@ -108,7 +108,8 @@ static void reject_login(struct resp_conn *c, struct resp_request *req)
 static void job_run(uv_work_t *w)
 {
     struct auth_job *j = w->data;
-    j->password_ok = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
+    j->password_ok = access_check_slow(j->server->o.access, non_null_span(&j->name),
+                                       non_null_span(&j->password));
 }
 
 static void start_next_job(struct resp *r);
@@ -140,7 +141,8 @@ static void job_done(uv_work_t *w, int status)
     struct policy_user user = { .name = { "", 0 } };
     (void)status;
     if (j->password_ok) {
-        access_cache_password(r->o.access, view(&j->name), view(&j->password), &user);
+        access_cache_password(r->o.access, non_null_span(&j->name), non_null_span(&j->password),
+                              &user);
     }
     job_finish(j, &user);
     start_next_job(r);
@@ -154,9 +156,9 @@ static void start_next_job(struct resp *r)
     while (r->auth_jobs.first != NULL) {
         struct auth_job *j = r->auth_jobs.first;
         struct policy_user user = { .name = { "", 0 } };
-        enum access_result v =
-            j->conn == NULL ? ACCESS_DENIED
-                            : access_check(r->o.access, view(&j->name), view(&j->password), &user);
+        enum access_result v = j->conn == NULL ? ACCESS_DENIED
+                                               : access_check(r->o.access, non_null_span(&j->name),
+                                                              non_null_span(&j->password), &user);
         if (v == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
             return;
         }
@@ -219,6 +221,7 @@ static void check_password(struct resp_conn *c, const struct login *l)
     }
 }
 
+/* Implements AUTH [USER] PASSWORD. */
 void auth_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct login l = { .request = req,
@@ -231,7 +234,9 @@ void auth_verb(struct resp_conn *c, struct resp_request *req)
         check_password(c, &l);
     } else if (req->argc == 3 && span_is(l.name, "default")) {
         verb_ok(req); /* Redis also accepts any password for `default` when none is configured. */
-    } else { /* Client libraries recognize Redis's message and continue without logging in. */
+    } else {
+        /* Client libraries recognize this Redis error message, and then continue without logging
+         * in. */
         verb_fail(req, ERR_BADARG, "this node has no users, so every local client is admin",
                   "AUTH <password> called without any password configured for the default user");
     }

@@ -118,28 +118,29 @@ void backup_free(struct resp_conn *c)
     }
 }
 
-void backup_verb(struct resp_conn *c, struct resp_request *x)
+/* Implements USHER.BACKUP [--stale]. It only starts the backup; backup_pump() sends the chunks. */
+void backup_verb(struct resp_conn *c, struct resp_request *req)
 {
-    bool local = x->argc == 2 && span_is(x->argv[1], "--stale");
+    bool local = req->argc == 2 && span_is(req->argv[1], "--stale");
     struct cluster *cluster = service_cluster(c->server->o.service);
-    if (x->argc == 2 && !local) {
-        verb_fail(x, ERR_BADARG, "USHER.BACKUP [--stale]", "unknown option for USHER.BACKUP");
+    if (req->argc == 2 && !local) {
+        verb_fail(req, ERR_BADARG, "USHER.BACKUP [--stale]", "unknown option for USHER.BACKUP");
     } else if (cluster == NULL) {
-        verb_fail(x, ERR_NOTREADY, "try again in a moment", "this node is starting");
+        verb_fail(req, ERR_NOTREADY, "try again in a moment", "this node is starting");
     } else if (c->backup != NULL) {
-        verb_fail(x, ERR_BUSY, "wait for it, or use another connection",
+        verb_fail(req, ERR_BUSY, "wait for it, or use another connection",
                   "a backup is already running on this connection");
     } else {
-        struct conn_backup *n = mem_zalloc(sizeof *n);
-        if (n != NULL && (n->backup = cluster_backup_new(cluster, local)) != NULL) {
-            n->conn = c;
-            n->request = x;
-            x->state = REQUEST_RUNNING;
-            c->backup = n;
+        struct conn_backup *backup = mem_zalloc(sizeof *backup);
+        if (backup != NULL && (backup->backup = cluster_backup_new(cluster, local)) != NULL) {
+            backup->conn = c;
+            backup->request = req;
+            req->state = REQUEST_RUNNING;
+            c->backup = backup;
             resp_conn_schedule_flush(c);
         } else {
-            mem_free(n);
-            verb_fail(x, ERR_NOMEM, "try again", "out of memory");
+            mem_free(backup);
+            verb_fail(req, ERR_NOMEM, "try again", "out of memory");
         }
     }
 }

@@ -20,15 +20,15 @@
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count)
 {
-    bool alone = c->requests.first == req && c->out.len == 0 && count > 0;
+    bool header_is_only_output = c->requests.first == req && c->out.len == 0 && count > 0;
     put_array(resp_output(req), count);
-    c->lone_header_len = alone ? c->out.len : c->lone_header_len;
+    c->lone_header_len = header_is_only_output ? c->out.len : c->lone_header_len;
     resp_complete(req);
     while (list != NULL) {
         struct resp_request *part = list;
         list = part->next;
         part->part = true;
-        /* A part without arguments failed to parse and already has its error response. */
+        /* A request without arguments could not be parsed, and already has its error response. */
         part->state = part->argc > 0 ? REQUEST_DEFERRED : REQUEST_DONE;
         request_append(c, part);
         if (c->next_part == NULL && part->state == REQUEST_DEFERRED) {
@@ -51,8 +51,8 @@ static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
     return false;
 }
 
-/* Returns true if the request is a transaction command that writes. `v` is its protocol-level
- * command, or NULL. */
+/* Returns true if the request runs a command that changes the replicated state. `v` is the
+ * request's protocol-level command, or NULL if it names a registered command. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req,
                      const struct resp_verb *v)
 {
@@ -70,7 +70,7 @@ void parts_run(struct resp_conn *c)
         const struct resp_verb *v = verb_find(c, req);
         bool write = is_write(c, req, v);
         if (c->parts_running > 0 && !(write && c->parts_write)) {
-            return; /* This function runs again when the earlier parts complete. */
+            return; /* This function is called again when the running commands have completed. */
         }
         do {
             c->next_part = c->next_part->next;
@@ -140,6 +140,8 @@ static int parse_request(struct resp_request *req, struct span text, struct erro
     return rc;
 }
 
+/* Implements BATCH, in which each argument is a whole request. The response is an array with one
+ * element for each request. */
 void batch_verb(struct resp_conn *c, struct resp_request *req)
 {
     size_t count = req->argc - 1;

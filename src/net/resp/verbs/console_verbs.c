@@ -90,16 +90,17 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { .output = on_output, .done = on_done };
 
-/* Starts the script of USHER.RUN or USHER.SCRIPT. Any mode but "live" is a dry run. */
+/* Starts the script of `USHER.RUN name text arg...` or `USHER.SCRIPT mode modules name text
+ * arg...`. A mode other than "live" makes it a dry run. */
 static struct task *start_script(struct resp_conn *c, const struct resp_request *req)
 {
     bool has_mode = text_ieq(req->argv[0], span_of("USHER.SCRIPT"));
-    size_t name = has_mode ? 3 : 1;
-    const struct client_script script = { .name = req->argv[name],
-                                          .text = req->argv[name + 1],
+    size_t name_at = has_mode ? 3 : 1;
+    const struct client_script script = { .name = req->argv[name_at],
+                                          .text = req->argv[name_at + 1],
                                           .modules = has_mode ? req->argv[2] : SPAN_EMPTY,
-                                          .args = req->argv + name + 2,
-                                          .args_count = req->argc - name - 2,
+                                          .args = req->argv + name_at + 2,
+                                          .args_count = req->argc - name_at - 2,
                                           .dry_run = has_mode && !span_is(req->argv[1], "live") };
     return scripts_run_client(c->session, &script, &events, c);
 }
@@ -166,6 +167,7 @@ static bool has_scripts(struct resp_conn *c, struct resp_request *req)
     return c->server->o.scripts != NULL;
 }
 
+/* Implements USHER.SESSION, which creates the connection's Lua console session if it has none. */
 void console_session(struct resp_conn *c, struct resp_request *req)
 {
     struct error e;
@@ -237,23 +239,26 @@ static bool can_write_output(struct request *r)
     return stream_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
 }
 
-/* Implements USHER.CALL and USHER.AGAIN, which run a command. A node command streams its output as
- * arrays before its response. Inside EXEC or BATCH that output is not sent, because each command
- * there must have exactly one response. */
+/* Implements USHER.CALL, which runs a command, and USHER.AGAIN, which repeats a command after a
+ * lost connection.
+ *
+ * A node command (one that runs on this node, outside the replicated log) is never repeated. It
+ * streams its output as arrays before its response, except inside EXEC or BATCH, where each command
+ * must have exactly one response. */
 void console_call(struct resp_conn *c, struct resp_request *req)
 {
     const struct command_def *def =
         registry_find(service_registry(c->server->o.service), req->argv[1]);
-    bool node = def != NULL && def->kind == COMMAND_NODE;
-    if (node && text_ieq(req->argv[0], span_of("USHER.AGAIN"))) {
+    bool is_node_command = def != NULL && def->kind == COMMAND_NODE;
+    if (is_node_command && text_ieq(req->argv[0], span_of("USHER.AGAIN"))) {
         verb_fail(req, ERR_UNKNOWN, "check its result before you run it again",
                   "the connection broke while `%s` ran: it may have happened", def->name);
         return;
     }
     verb_prepare(c, req, 1);
-    if (node && !req->part) {
-        /* This frame tells the client that the command is a node command, which the client must not
-         * retry after an error response. */
+    if (is_node_command && !req->part) {
+        /* Announce with a ["node", ""] message that this command runs on the node itself, outside
+         * the replicated log. The client must not retry such a command after an error. */
         on_frame(&req->request, "node", span_of(""));
         req->request.output = on_frame;
         req->request.room = can_write_output;
@@ -261,6 +266,8 @@ void console_call(struct resp_conn *c, struct resp_request *req)
     service_submit(c->server->o.service, &req->request);
 }
 
+/* Returns true if the connection has an unfinished request that sends output as it runs, such as a
+ * console statement or a backup. */
 bool console_is_streaming(const struct resp_conn *c)
 {
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {

@@ -143,8 +143,8 @@ static void put_replication(struct resp_conn *c, struct buf *b)
     put_field(b, "master_repl_offset", st.commit);
 }
 
-/* Writes the time spent in each processing stage since the previous call, and starts a new
- * measurement. */
+/* Appends INFO's `stages` section: the time spent in each stage of request processing since the
+ * previous call. It also starts a new measurement. */
 static void put_stages(struct resp_conn *c, struct buf *b)
 {
     enum { MEASURED_MS = 5 * 60 * 1000 };
@@ -182,7 +182,7 @@ static void put_role(struct resp_conn *c, struct buf *b)
 
 static const struct {
     const char *name, *title;
-    int access;   /* The required access level, the same as for `status` and `nodes`. */
+    int access;   /* The access level needed to see this section. */
     bool cluster; /* True if the section needs a running cluster. */
     section_fn put;
 } sections[] = {
@@ -197,8 +197,9 @@ static const struct {
     { "replication", "Replication", ACCESS_OPERATOR, true, put_replication },
 };
 
-/* Returns true if an operator requested the `stages` section by name. It is never included by
- * default, because it turns on measurements that cost CPU time. */
+/* Returns true if an operator has sent `INFO stages`, which reports the time spent in each stage of
+ * request processing. No other INFO request includes that section, because measuring costs CPU
+ * time. */
 static bool wants_stages(const struct resp_conn *c, const struct resp_request *req)
 {
     return c->user.access >= ACCESS_OPERATOR && req->argc == 2 &&
@@ -222,6 +223,8 @@ static bool is_requested(const struct resp_request *req, const char *name)
     return req->argc == 1;
 }
 
+/* Implements INFO, which returns the requested sections that the user may see. If the replication
+ * section is not available, it is reduced to `role:master`, which client libraries need. */
 void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;

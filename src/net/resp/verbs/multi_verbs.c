@@ -1,17 +1,18 @@
 /* Implements Redis's MULTI, EXEC, DISCARD and WATCH. Many client libraries wrap their pipelines in
  * MULTI and EXEC.
  *
- *   MULTI -> +OK; each request -> +QUEUED or an error; EXEC -> an array of their responses
+ * MULTI responds with +OK, each following request with +QUEUED or an error, and EXEC with an array
+ * of the requests' responses.
  *
  * EXEC runs the requests in order, and each has its own result. Without WATCH, other clients'
  * requests may run between them. If any request could not be queued, none is run (EXECABORT). That
  * includes exceeding MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX.
  *
- * WATCH asks the leader for its log index. EXEC then sends the cluster commands to the leader as
- * one transaction (service/requests/transaction.h), and returns null if an event has changed since
- * that index. Verbs and node commands run afterwards, on this node. The connection parses nothing
- * while WATCH or EXEC waits for the leader. If the leader is too old for transactions, this node
- * checks the events against its own state. */
+ * WATCH asks the leader for its log index. EXEC then sends the commands that use the replicated
+ * state to the leader as one transaction (service/requests/transaction.h). It returns null if a
+ * watched event has changed since that index. The other commands, such as PING, run afterwards on
+ * this node. The connection parses nothing while WATCH or EXEC waits for the leader. If the leader
+ * is too old for transactions, this node checks the events against its own state. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -163,15 +164,15 @@ static const struct store *local_store(const struct resp_conn *c)
 }
 
 /* Replaces the arguments of `req` with the encoded transaction and submits it. Frees `encoded`. */
-static void submit(struct resp_conn *c, struct resp_request *req, struct buf *encoded,
-                   request_cb cb)
+static void submit_transaction(struct resp_conn *c, struct resp_request *req, struct buf *encoded,
+                               request_cb cb)
 {
     req->argc = 0;
     buf_clear(&req->arg_bytes);
-    bool made = !encoded->failed && request_add_arg(req, span_of(TRANSACTION_COMMAND)) &&
-                request_add_arg(req, buf_span(encoded));
+    bool ok = !encoded->failed && request_add_arg(req, span_of(TRANSACTION_COMMAND)) &&
+              request_add_arg(req, buf_span(encoded));
     buf_free(encoded);
-    if (!made) {
+    if (!ok) {
         resp_conn_kill(c);
         return;
     }
@@ -182,9 +183,11 @@ static void submit(struct resp_conn *c, struct resp_request *req, struct buf *en
     service_submit_transaction(c->server->o.service, &req->request);
 }
 
-/* Handles the leader's response to WATCH by recording the current state of each newly watched
- * event. The newly watched events are first in c->multi.guards. If the response is an error, these
- * events count as changed, so that EXEC fails even if the client ignores the error. */
+/* Handles the leader's response to WATCH. For each newly watched event, records the current log
+ * index and whether the event exists. After its status byte, the response has one byte per event,
+ * which is 1 if the event exists. A leader of an older version does not support the request, so
+ * this node's own state is used instead. After any other error, the events count as changed, so
+ * that EXEC fails even if the client ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -257,7 +260,7 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
     for (const struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next) {
         transaction_put_guard(&encoded, event_of(g), EVENT_GUARD_NONE);
     }
-    submit(c, req, &encoded, on_watched);
+    submit_transaction(c, req, &encoded, on_watched);
 }
 
 /* Implements UNWATCH, which forgets all watched events. */
@@ -270,7 +273,7 @@ void multi_unwatch(struct resp_conn *c, struct resp_request *req)
 /* ---- EXEC after WATCH ---------------------------------------------------------------- */
 
 /* Returns true if no watched event has changed according to this node's store. */
-static bool guards_hold_locally(const struct resp_conn *c)
+static bool is_unchanged_locally(const struct resp_conn *c)
 {
     const struct guard *g = c->multi.guards;
     while (g != NULL && event_guard_holds(g->known, local_store(c), event_of(g))) {
@@ -301,15 +304,17 @@ static void copy_results(struct resp_request *req, struct span results)
     }
 }
 
-/* Handles the leader's response to an EXEC that follows WATCH. All commands ("parts") that are
- * queued after the EXEC request belong to this EXEC, because parsing was paused while it waited. */
+/* Handles the leader's response to an EXEC that follows WATCH. If no watched event has changed,
+ * responds with an array header and lets the commands of the MULTI block supply the elements.
+ * Otherwise drops those commands and responds with null or an error. The commands follow the EXEC
+ * request in the connection's queue. */
 static void on_executed(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
     int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
-    bool runs = old_leader ? guards_hold_locally(c) : outcome != TRANSACTION_BROKEN;
+    bool unchanged = old_leader ? is_unchanged_locally(c) : outcome != TRANSACTION_BROKEN;
     size_t count = 0;
     multi_free(c);
     if (outcome == TRANSACTION_RAN) {
@@ -317,13 +322,13 @@ static void on_executed(struct request *r, const struct answer *a)
     }
     for (struct resp_request *part = req->next; part != NULL; part = part->next) {
         count += part->part;
-        if (part->part && !runs) {
-            part->state = REQUEST_DONE; /* The part is dropped without a response. */
+        if (part->part && !unchanged) {
+            part->state = REQUEST_DONE; /* Drop this queued command without a response. */
         } else if (part->state == REQUEST_DEFERRED && c->next_part == NULL) {
             c->next_part = part;
         }
     }
-    if (runs) {
+    if (unchanged) {
         put_array(resp_output(req), count);
     } else if (a->code == 0 || old_leader) {
         buf_put_str(resp_output(req), c->resp3 ? "_\r\n" : "*-1\r\n");
@@ -333,11 +338,13 @@ static void on_executed(struct request *r, const struct answer *a)
     resp_complete(req);
 }
 
-/* Appends one queued command of an EXEC to the encoded transaction, if the leader can run that
- * command, and records the decision in part->at_leader. */
+/* Adds one command of a MULTI block to the transaction that EXEC sends to the leader, and sets
+ * part->at_leader. A command that does not use the replicated state is left out, and later runs on
+ * this node. */
 static void encode_part(struct resp_conn *c, struct resp_request *part, struct buf *encoded)
 {
     const struct resp_verb *v = verb_find(c, part);
+    /* In USHER.CALL, the command name is the second argument. */
     size_t skip = v != NULL && v->run == console_call ? 1 : 0;
     const struct command_def *def =
         v == NULL || skip > 0
@@ -367,5 +374,5 @@ static void exec_watched(struct resp_conn *c, struct resp_request *req)
         part->part = true;
         part->state = REQUEST_DEFERRED;
     }
-    submit(c, req, &encoded, on_executed);
+    submit_transaction(c, req, &encoded, on_executed);
 }

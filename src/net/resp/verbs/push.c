@@ -26,8 +26,8 @@
 /* Returns true if a push message can be written directly instead of being queued behind pending
  * responses. That is always possible if no response is pending. With RESP3, the message may also
  * overtake pending responses if all of these conditions hold:
- * - The SUBSCRIBE has been confirmed (`collected` has reached `after`).
- * - No array of an EXEC or BATCH is partly written (`part`).
+ * - The response to the SUBSCRIBE has been written.
+ * - The array response of an EXEC or BATCH is not partly written.
  * - No earlier push message is still queued. */
 static bool can_bypass_queue(const struct subscription *s)
 {
@@ -77,7 +77,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     if (c->closing) {
         return;
     }
-    /* A snapshot replaced the state. The subscriber has missed changes and must reconnect. */
+    /* Index 0 means that a snapshot has replaced the state. The subscriber has missed changes and
+     * must reconnect. */
     if (index == 0) {
         resp_conn_kill(c);
         return;
@@ -105,7 +106,7 @@ static void on_reader_update(void *arg)
     while (!c->closing && unsent_push_bytes(c) < EVENT_BACKLOG_BYTES_MAX) {
         enum event_update_kind update = event_reader_next(s->reader, &item);
         if (update == UPDATE_FAILED && item.error->code != ERR_NOTFOUND) {
-            resp_conn_kill(c); /* A push message cannot carry an error. */
+            resp_conn_kill(c); /* Disconnect, because a push message cannot carry an error. */
             return;
         }
         if (update <= UPDATE_LATER || update == UPDATE_FAILED) {
@@ -119,7 +120,8 @@ static void on_reader_update(void *arg)
     c->pushes_blocked = true;
 }
 
-/* Sends the delayed updates for the connection's subscriptions of the form event:ID:INDEX. */
+/* Sends the updates that had to wait, for example because the client was not reading. Only
+ * subscriptions to channels of the form event:ID:INDEX have such updates. */
 void push_resume(struct resp_conn *c)
 {
     c->pushes_blocked = false;
@@ -180,6 +182,7 @@ static void remove_subscription(struct resp_conn *c, struct subscription **at)
     c->subs_count--;
 }
 
+/* Ends all of the connection's pub/sub subscriptions. */
 void push_free(struct resp_conn *c)
 {
     while (c->subs != NULL) {
@@ -187,6 +190,8 @@ void push_free(struct resp_conn *c)
     }
 }
 
+/* Extracts the event ID from a channel name of the form event:ID. Returns false for any other
+ * name. */
 bool push_parse_channel(struct span channel, struct span *event)
 {
     size_t n = strlen(PREFIX);
@@ -270,6 +275,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     return true;
 }
 
+/* Implements SUBSCRIBE. If any channel name is invalid, none is subscribed. */
 void push_subscribe(struct resp_conn *c, struct resp_request *req)
 {
     struct span event;

@@ -45,7 +45,7 @@ static const char *master_address(struct cluster *cluster, const struct cluster_
 }
 
 /* Returns true if a member is reachable and its address is not `excluded`. */
-static bool is_other(const struct cluster_member *m, const char *excluded)
+static bool is_reachable_except(const struct cluster_member *m, const char *excluded)
 {
     return (m->reachable || m->self) && strcmp(m->address, excluded) != 0;
 }
@@ -55,13 +55,13 @@ static size_t count_others(const struct cluster_status *st, const char *excluded
 {
     size_t n = 0;
     for (size_t i = 0; i < st->members_count; i++) {
-        n += is_other(&st->members[i], excluded);
+        n += is_reachable_except(&st->members[i], excluded);
     }
     return n;
 }
 
-/* Appends a node's description in Sentinel's format. `others` is reported as its number of replicas
- * and of other sentinels. */
+/* Appends a node's description in Redis Sentinel's format. `others` is the number of other nodes,
+ * which is reported both as "num-slaves" and as "num-other-sentinels". */
 static void put_node(struct resp_conn *c, struct buf *b, struct span name, const char *address,
                      const char *flags, size_t others)
 {
@@ -97,7 +97,7 @@ static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_
     put_array(b, others);
     for (size_t i = 0; i < st->members_count; i++) {
         const char *address = st->members[i].address;
-        if (is_other(&st->members[i], excluded)) {
+        if (is_reachable_except(&st->members[i], excluded)) {
             put_node(c, b, span_of(address), address, flags, others);
         }
     }
@@ -145,6 +145,7 @@ static void run_subcommand(struct resp_conn *c, struct resp_request *req,
     resp_complete(req);
 }
 
+/* Implements the SENTINEL command, through which client libraries find a node that is up. */
 void sentinel_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
@@ -153,8 +154,8 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master_address(cluster, &st);
-        /* Record the number of reachable nodes now, because a node may fail before the first
-         * sentinel_sweep(). */
+        /* sentinel_sweep() detects a failure by a drop in the number of reachable nodes. Record
+         * that number now, in case a node fails before the first sweep. */
         size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
@@ -177,11 +178,11 @@ void sentinel_sweep(struct resp *r)
     if (up < r->others_up && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
-    /* If the missing node was removed from the cluster, this node's own address is reported as the
-     * old master. */
+    /* Find an unreachable member to report as the old master. If there is none, because the node
+     * was removed from the cluster, this node's own address is reported. */
     const char *gone = st.address;
     for (size_t i = 0; i < st.members_count; i++) {
-        gone = is_other(&st.members[i], "") ? gone : st.members[i].address;
+        gone = is_reachable_except(&st.members[i], "") ? gone : st.members[i].address;
     }
     if (up < r->others_up && endpoint_of(gone, &from) && endpoint_of(st.address, &to)) {
         char text[2 * sizeof from + 16];
