@@ -52,7 +52,8 @@ static void run_command(struct http_exchange *x, const struct route *r, const st
     (void)r;
     if (read_idempotency_key(x, key, &key_len) && read_json_body(x, &body) &&
         args_from_json(x, parts[0], body, span_make(key, key_len))) {
-        exchange_submit(x, on_command_result); /* The service also reports an unknown command. */
+        /* If the command is unknown, the service returns the error. */
+        exchange_submit(x, on_command_result);
     }
 }
 
@@ -97,7 +98,7 @@ static void on_report_result(struct http_exchange *x, const struct answer *a)
     json_scan_free(&scan);
 }
 
-/* Handles a report route by running its command with --csv. */
+/* Serves a report under /v1/reports by running the route's command with --csv. */
 static void run_report(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     if (args_from_query(x, r->command, parts, 0)) {

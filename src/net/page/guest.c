@@ -30,6 +30,9 @@ void guest_new(struct env *env, struct guest *out)
     derive_customer_id(out);
 }
 
+/* Fills `out` from the value of a guest cookie. That is either a random hexadecimal token, whose
+ * hash gives the customer ID, or a key signed with `secret`, which contains the customer ID.
+ * Returns false if it is neither. */
 bool guest_read(struct span secret, struct span token, struct guest *out)
 {
     if (token.len != GUEST_TOKEN_DIGITS) {
@@ -76,6 +79,8 @@ bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out
     return false;
 }
 
+/* Reads the cookie that lists the guest tokens which this browser had before its current one.
+ * Stores one guest for each token in `out`, and returns their number. */
 size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
                                 struct guest out[EARLIER_GUESTS_MAX])
 {

@@ -2,8 +2,10 @@
  *
  * A guest is identified by a secret token in a cookie. The customer ID is derived from the token's
  * hash. Every node can therefore recognize the guest without a shared secret, and seeing the
- * customer ID in an order is not enough to impersonate the guest. A key that the cluster has signed
- * (base/guest_key.h) is also accepted as a token. The argument `secret` verifies such keys. */
+ * customer ID in an order is not enough to impersonate the guest.
+ *
+ * A key that the cluster has signed (base/guest_key.h) is also accepted as a token. The functions
+ * below verify such a key with their argument `secret`. */
 #ifndef USHER_NET_GUEST_H
 #define USHER_NET_GUEST_H
 
@@ -16,9 +18,9 @@
 #define GUEST_COOKIE       "usher_guest"
 #define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
-/* A browser switches to another guest identity when it opens a buyer's link or leaves an embedded
- * shop to pay. This cookie keeps the tokens of the browser's earlier identities, separated by
- * dots. */
+/* A browser's guest token is replaced when it opens a buyer's link, or leaves an embedded shop to
+ * pay. This cookie keeps the tokens that the browser had before, separated by dots, so that it can
+ * still reach their orders. */
 #define EARLIER_GUESTS_COOKIE "usher_earlier"
 #define EARLIER_GUESTS_MAX    4
 
@@ -33,7 +35,8 @@ bool guest_read(struct span secret, struct span token, struct guest *out);
 /* Reads the guest from the value of a Cookie header. Returns false if it has no valid guest
  * cookie. */
 bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out);
-/* Reads EARLIER_GUESTS_COOKIE from the value of a Cookie header. Returns the number of guests. */
+/* Reads the guests that this browser acted as before (EARLIER_GUESTS_COOKIE) from the value of a
+ * Cookie header. Returns their number. */
 size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
                                 struct guest out[EARLIER_GUESTS_MAX]);
 

@@ -21,13 +21,13 @@ static float seat_width(const struct chart *c)
 {
     float samples[SAMPLES_MAX];
     size_t count = 0;
-    uint32_t all = chart_seats(c), step = all / SAMPLES_MAX + 1;
-    struct chart_seat one, next;
-    for (uint32_t i = 0; chart_has_xy(c) && i + 1 < all; i += step) {
-        chart_seat(c, i, &one);
+    uint32_t seats = chart_seats(c), step = seats / SAMPLES_MAX + 1;
+    struct chart_seat seat, next;
+    for (uint32_t i = 0; chart_has_xy(c) && i + 1 < seats; i += step) {
+        chart_seat(c, i, &seat);
         chart_seat(c, i + 1, &next);
-        float d = hypotf(next.x - one.x, next.y - one.y);
-        if (one.row == next.row && (one.flags & CHART_AISLE_AFTER) == 0 && d > 0) {
+        float d = hypotf(next.x - seat.x, next.y - seat.y);
+        if (seat.row == next.row && (seat.flags & CHART_AISLE_AFTER) == 0 && d > 0) {
             samples[count++] = d;
         }
     }
@@ -84,6 +84,8 @@ static void put_areas(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
 }
 
+/* Appends the JSON from which the seat map draws a chart: its rows, seats and standing areas.
+ * `levels` is the optional JSON that says which sections are drawn side by side. */
 void layout_json_put(struct buf *out, const struct chart *c, struct span levels)
 {
     float width = seat_width(c);

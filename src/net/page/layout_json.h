@@ -6,7 +6,8 @@
 #include "store/charts/chart.h"
 
 /* Appends the chart's layout as JSON (see docs/guides/http.md). `levels` is the JSON array that
- * `arrange-chart` has stored, or empty. 20,000 seats take about 10 ms. */
+ * says which sections are drawn side by side, as stored by the command `arrange-chart`. It may be
+ * empty. 20,000 seats take about 10 ms. */
 void layout_json_put(struct buf *out, const struct chart *c, struct span levels);
 
 #endif

@@ -15,6 +15,8 @@ static void copy_id(char out[ID_BYTES_MAX + 1], struct span text)
     out[n] = 0;
 }
 
+/* Fills `out` with the order's ID, customer, status, expiry and seat count, which the service
+ * attaches to a command's response. Returns false if the response is not an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out)
 {
     struct answer_facts facts = facts_read(a->facts);
@@ -38,6 +40,8 @@ void shown_order_put_own(struct buf *out, struct span json)
     buf_put_u8(out, '}');
 }
 
+/* Appends an order's JSON object with only the members named in `fields`, a NULL-terminated
+ * list. */
 void shown_order_put_public(struct buf *out, struct span json, char *const *fields)
 {
     struct json_scan s;

@@ -165,6 +165,8 @@ static unsigned seconds_until(uint64_t then_ms, uint64_t now_ms)
     return then_ms > now_ms ? (unsigned)((then_ms - now_ms + 999) / 1000) : 1;
 }
 
+/* Returns 0 if the address may use `count` more units of the quota now, and otherwise the number of
+ * seconds to wait. */
 unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], int quota,
                                unsigned count, uint64_t now_ms)
 {
@@ -175,6 +177,8 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
                : seconds_until(frees_ms, now_ms);
 }
 
+/* Adds `count` to an address's usage of a quota that has a time window. Starts a new window if the
+ * last one has ended. */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms)
 {
@@ -189,6 +193,8 @@ void visitors_count(struct visitors *v, const uint8_t address[16], int quota, un
     entry->counted[quota] += count;
 }
 
+/* Counts a code, such as a discount code, toward the number of distinct codes that an address may
+ * try. Returns 0 if the code may be tried, and otherwise the number of seconds to wait. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms)
 {
@@ -221,6 +227,9 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
     }
 }
 
+/* Counts the hold `order` toward the quotas of an address, with `seats` seats until `ends_ms`. It
+ * updates the hold's slot, or else uses a free or expired one. With 0 seats, the hold stops
+ * counting. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms)
 {
@@ -240,6 +249,8 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     }
 }
 
+/* Writes the values of the headers RateLimit-Policy (to `policy`) and RateLimit (to `left`) for an
+ * address. They cover the quotas from `from` to `to` in enum visitor_quota. */
 void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
                           uint64_t now_ms, struct buf *policy, struct buf *left)
 {

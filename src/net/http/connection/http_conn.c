@@ -66,9 +66,9 @@ static void reject_malformed(struct http_conn *c)
     reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
-/* Returns true unless the request is for an https URL but arrived unencrypted (RFC 9110, 7.4). A
- * request that a trusted gateway received over TLS counts as encrypted. Before returning false,
- * rejects the request. */
+/* Rejects a request for an https URL that arrived unencrypted (RFC 9110, 7.4), and returns false.
+ * Returns true for any other request. A request that a trusted gateway received over TLS counts as
+ * encrypted. */
 static bool check_scheme(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {
@@ -164,7 +164,7 @@ static void pause_stream(struct http_conn *c, bool paused)
 static void resume_reading(struct http_conn *c)
 {
     if (c->ending) {
-        buf_free(&c->in); /* An ending connection discards all input. */
+        buf_free(&c->in); /* The connection will start no more requests, so discard its input. */
     } else if (c->in.len > 0 || c->reading != NULL) {
         size_t used = parse_input(c, c->in.data, c->in.len);
         if (used > 0) {
@@ -208,9 +208,9 @@ static void on_ended(void *arg)
 /* Refreshes the count of this connection's unsent bytes, and the server's total. */
 static void update_queued_total(struct http_conn *c)
 {
-    size_t now = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
-    c->server->queued += now - c->queued;
-    c->queued = now;
+    size_t queued = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
+    c->server->queued += queued - c->queued;
+    c->queued = queued;
 }
 
 static void drop_slow_client(struct http_conn *c)
@@ -221,7 +221,8 @@ static void drop_slow_client(struct http_conn *c)
 }
 
 /* Disconnects the client with the most unsent output. Without this, many clients that each stay
- * below their own limit could exhaust memory. `largest` is any connection of the server. */
+ * below their own limit could exhaust memory. The caller may pass any connection of the server as
+ * `largest`. */
 static void drop_largest_backlog(struct http_conn *largest)
 {
     for (struct http_conn *c = largest->server->conns; c != NULL; c = c->next) {
@@ -381,22 +382,25 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
     bool idle = c->pipeline.first == NULL && c->reading == NULL;
-    bool late = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
-    late = late || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
-                    now >= c->head_start_ms + HTTP_HEAD_MS);
-    bool endless =
+    bool request_timed_out = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
+    request_timed_out = request_timed_out || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
+                                              now >= c->head_start_ms + HTTP_HEAD_MS);
+    bool has_open_stream =
         is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
-    bool abandoned = endless && c->eof; /* The client has closed its side of the connection. */
+    bool abandoned =
+        has_open_stream && c->eof; /* The client has closed its side of the connection. */
     if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
-    } else if (late && c->reading != NULL && c->login == NULL) {
+    } else if (request_timed_out && c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 408, ERR_BADARG, "the request took too long to arrive");
     } else if (is_streaming(c)) {
         http_stream_tick(c->pipeline.last, now);
     }
 }
 
+/* Prepares a connection for shutdown. Rejects a partly read request, ends streamed responses, and
+ * closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c)
 {
     if (c->reading != NULL && c->login == NULL) {

@@ -40,7 +40,8 @@ enum http_cache {
     CACHE_NONE,    /* Not cacheable. This is the default. */
     CACHE_PRIVATE, /* Only the client may cache it, and must revalidate it. */
     CACHE_SHARED, /* Proxies may cache it too. Only for responses that are the same for everyone. */
-    CACHE_CUSTOM  /* The exchange's headers contain Cache-Control, which also applies to errors. */
+    /* The handler has added its own Cache-Control header, which is sent even with an error. */
+    CACHE_CUSTOM
 };
 
 /* A callback that converts the service's result into an HTTP response. */
@@ -57,7 +58,8 @@ struct http_exchange {
     char key_name[ID_BYTES_MAX + 8]; /* Storage for user.name when the request uses an API key. */
     struct buf headers;              /* Response headers in addition to the standard ones. */
     struct buf response;             /* Buffers the response while earlier exchanges are pending. */
-    /* Size of the request, as counted in the totals of the connection and the server. */
+    /* The size of this request in bytes, as last added to the memory totals of its connection and
+     * of the server. */
     size_t held;
     enum http_cache cache;
     bool submitted, done;
@@ -104,8 +106,8 @@ struct http_conn {
     struct buf in;           /* Input that has been received but not parsed yet. */
     struct buf out;
     size_t queued; /* Bytes passed to the stream that the client has not read yet. */
-    /* Total bytes passed to the stream, and how many of them had been sent at the last timeout
-     * check. */
+    /* `written` is the total number of bytes passed to the stream. `sent` is how many of them had
+     * been sent at the last timeout check. */
     uint64_t written, sent;
     uint64_t sent_ms; /* Time at which `sent` last increased. */
     /* The times at which the current request and its headers began to arrive. Each is 0 once that
@@ -140,8 +142,8 @@ struct http {
     QUEUE(struct login_job) login_jobs;
     char date[32]; /* Cached value of the Date header. */
     uint64_t date_s;
-    /* Cached OpenAPI 3.1 and 3.2 documents. `openapi_of` is the value of registry_changes() for
-     * which they were built. */
+    /* The cached OpenAPI 3.1 and 3.2 documents. `openapi_of` is the command registry's change count
+     * when they were built. They are rebuilt when that count changes. */
     struct buf openapi[2];
     uint64_t openapi_of;
     struct cached_page_file
@@ -150,15 +152,18 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
-    /* Counter for naming provisional holds, which count a guest's requested seats toward the quotas
-     * while the command runs. */
+    /* A counter that gives each guest request a unique name in the quota table. The request's seats
+     * count under that name while its command runs. */
     uint64_t shop_holds;
     struct proxies *proxies;
     struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
     struct login_throttle *throttle; /* NULL until the first login. */
-    uint64_t failures_second;        /* The second that failures_logged refers to. */
-    unsigned failures_logged; /* Number of failed logins in that second, for limiting log output. */
+    /* The second, on the monotonic clock, in which the last login failed. */
+    uint64_t failures_second;
+    /* The number of failed logins in the second `failures_second`. It is used to limit log
+     * output. */
+    unsigned failures_logged;
     void (*exchange_cleanup)(
         struct http_exchange *x); /* Called just before an exchange is freed. */
     /* Scheduled whenever a connection or a background job ends, because http_drain() or
@@ -180,7 +185,8 @@ void http_conn_schedule_flush(struct http_conn *c);
  * of memory. */
 struct http_exchange *exchange_new(struct http_conn *c);
 void exchange_free(struct http_exchange *x);
-/* Updates the byte totals after the request has grown. */
+/* Updates the memory totals of the connection and the server after more of the request has been
+ * read. */
 void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
@@ -279,7 +285,7 @@ void proxy_put_url(const struct http_exchange *x, struct buf *out);
  * NULL. */
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done);
 void http_work_start(struct http_work *w);
-/* Detaches the job from an exchange that is being freed. */
+/* Detaches a running background job from an exchange that is being freed. */
 void http_work_detach(struct http_exchange *x);
 
 /* http_paths.c */
@@ -289,18 +295,20 @@ void http_work_detach(struct http_exchange *x);
 bool path_matches(const char *form, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
 /* Returns true if the request uses `method`. HEAD also counts as GET. */
 bool method_matches(const struct http_exchange *x, const char *method);
-/* Responds to a request that matched no route: with 404, or with the allowed methods if the path
- * has a GET route (`reads`) or a POST route (`writes`). */
+/* Responds to a request that matched no route. `reads` is true if the path has a GET route, and
+ * `writes` if it has a POST route. If it has neither, the status is 404. Otherwise the response
+ * lists the allowed methods. */
 void respond_no_route(struct http_exchange *x, bool reads, bool writes);
 
 /* http_paging.c */
 /* Returns true if the URL's query is a pagination cursor instead of command arguments. */
 bool paging_has_cursor(const struct http_exchange *x);
-/* Appends the options that the cursor encodes to x->args. Returns false after responding with an
- * error. */
+/* Decodes the pagination cursor in the URL, and appends the corresponding command options to
+ * x->args. Returns false after responding with an error. */
 bool paging_put_args(struct http_exchange *x, const char *command);
-/* Returns the prefetched list page for the request's pagination cursor, or *a if no such page is
- * cached. The result is valid until the response has been sent. */
+/* Returns the page of a list that was read in advance for the request's pagination cursor. If no
+ * such page is cached, returns *a, the command's own result. The result is valid until the response
+ * has been sent. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a);
 /* Adds a Link header for the next page of a list. Also adds the header Usher-Changed-Since if the
  * state has changed since the first page was read. */
@@ -312,9 +320,9 @@ void paging_drop(struct http *h, uint64_t now_ms);
 /* Returns the JSON of a response without its closing `,"index":N}`, or the whole JSON if it does
  * not end that way. ETags leave the index out, because it changes with every log entry. */
 struct span without_index(const struct answer *a);
-/* Sends the result of a read, or 304 if the client's cached copy is current. `shown` is the body,
- * and its first `tagged_len` bytes determine the ETag. `a` is the command's response, for the
- * paging headers. */
+/* Sends the JSON `shown` as the result of a read, or 304 if the client's cached copy is current.
+ * The ETag is a hash of the first `tagged_len` bytes of `shown`. `a` is the command's original
+ * response, from which the pagination headers are built. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a);
 /* Sends a read command's result unchanged. */
@@ -372,11 +380,11 @@ bool plugin_has_path(const struct http_exchange *x);
  * limits. Returns the route's settings, or NULL if the request has already received a response,
  * such as 404 or 429. */
 const struct route_terms *plugin_find_route(struct http_exchange *x);
-/* Runs x->route for a request that has arrived completely. */
+/* Runs the plugin's route handler (x->route) for a request that has arrived completely. */
 void plugin_serve(struct http_exchange *x);
 /* Resumes a plugin's streamed response once the client has read enough of it. */
 void plugin_resume_stream(struct http_exchange *x);
-/* Detaches the exchange from its route, which stops a stream. */
+/* Detaches the exchange from the plugin route that serves it. This stops a streamed response. */
 void plugin_release(struct http_exchange *x);
 
 /* http_page.c */

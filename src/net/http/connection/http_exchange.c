@@ -166,6 +166,8 @@ static void on_service_result(struct request *r, const struct answer *a)
     x->on_result(x, a);
 }
 
+/* Submits the command in x->args to the service. `on_result` receives the result, possibly before
+ * this function returns. */
 void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     struct http_conn *c = x->conn;
@@ -194,7 +196,7 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
 /* ---- Background jobs ------------------------------------------------------------------------- */
 
 /* A background job does slow work for a response, such as reading a file or compressing a large
- * text. The exchange may be freed before the job finishes. The server waits for all jobs before it
+ * text. The request may be freed before its job finishes. The server waits for all jobs before it
  * closes. */
 
 /* Runs a handler's work function on a background thread. */

@@ -2,13 +2,13 @@
  * state.
  *
  * The store keeps no old versions of the state. When the first page is served, the following pages
- * are therefore prefetched immediately, one after the other. The event loop reads no socket in
- * between, so nothing can be committed. The prefetched pages are cached for a while and replace the
- * command's result when the client requests them.
+ * are therefore read immediately, one after the other. The event loop reads no socket in between,
+ * so nothing can be committed. These pages are cached for a while, and are sent when the client
+ * requests them.
  *
  * A cursor contains the log index of the first page, the log index of the previous page and the ID
- * after which the list continues. A node without the cached pages can therefore continue from its
- * own state, and it tells the client if that state is newer. */
+ * after which the list continues. A node that has not cached the pages can therefore continue from
+ * its own state. If that state is newer than the first page, the response says so in a header. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,12 +18,14 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* The command whose results are paginated here. Of the lists that have a URL, only this one can be
- * long. The list is the same for every user who may read it. */
+/* The only command whose HTTP responses get pagination cursors. The other lists that have a URL are
+ * always short. Its pages can be cached for all users, because every user who may read the list
+ * sees the same one. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
-    /* Log indices of the first page and of the page that returned this cursor. */
+    /* The log index at which the list's first page was read, and the one at which the previous page
+     * was read. */
     uint64_t first_index, index;
     size_t after_len;
     char after[ID_BYTES_MAX];
@@ -72,7 +74,8 @@ bool paging_has_cursor(const struct http_exchange *x)
     return x->in.query.len >= CURSOR_AT && memcmp(x->in.query.data, CURSOR_NAME, CURSOR_AT) == 0;
 }
 
-/* Decodes the pagination cursor in the query string. Returns false if it is absent or malformed. */
+/* Decodes the pagination cursor in the query string. It is in hexadecimal: two log indices of 16
+ * digits each, followed by an ID. Returns false if it is absent or malformed. */
 static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
 {
     struct span q = x->in.query;
@@ -91,6 +94,8 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
     return ok && text_is_id(after_of(c));
 }
 
+/* Decodes the pagination cursor in the URL, and appends the command options that continue the list
+ * there. Returns false after responding with an error. */
 bool paging_put_args(struct http_exchange *x, const char *command)
 {
     struct list_cursor c;
@@ -108,8 +113,9 @@ bool paging_put_args(struct http_exchange *x, const char *command)
     return true;
 }
 
-/* Stores in `c` the ID after which the list continues. Returns false if the list is complete or
- * does not support cursors. */
+/* Prepares the cursor for the next page of a list, by storing the ID after which that page starts.
+ * The ID comes from the command for the next page, "events --after ID", which is attached to the
+ * response `a`. Returns false if there is no such command. */
 static bool read_continuation(const struct answer *a, struct list_cursor *c)
 {
     static const char args[] = LIST_COMMAND " --after ";
@@ -217,14 +223,16 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
+/* Returns the page that was read in advance for the request's pagination cursor. If no such page is
+ * cached, returns *a, the command's own result. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
     /* NOTFOUND means that the event named in the cursor was removed after the page was cached. The
      * cached page is still valid. */
-    bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
+    bool may_use_cache = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct cached_page *p =
-        allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
+        may_use_cache && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
     if (p == NULL || p->json.len == 0 || p->facts.failed) {
         return *a;
     }
@@ -233,13 +241,17 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
                             .facts = buf_span(&p->facts) };
 }
 
-/* Returns true if the client paginates with `after` instead of cursors. Prefetching for such a
- * client would read the rest of the list again for every page. */
+/* Returns true if the query has the parameter `after`, which means that the client pages through a
+ * list without cursors. No pages are read in advance for such a client, because each of its
+ * requests would read the rest of the list again. */
 static bool pages_with_after(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
+/* Adds a Link header with the cursor for the next page of a list, if there is one, and after the
+ * first page starts reading the later pages into the cache. Adds Usher-Changed-Since if the state
+ * has changed since the first page. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
@@ -275,6 +287,8 @@ struct span without_index(const struct answer *a)
     return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
 }
 
+/* Sends the JSON `shown` as the result of a read, or 304 if the client already has it. The ETag is
+ * a hash of its first `tagged_len` bytes. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a)
 {
@@ -287,6 +301,8 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
     }
 }
 
+/* Sends the result of a read command. The ETag leaves out the final "index" member, which changes
+ * with every log entry. */
 void on_read_result(struct http_exchange *x, const struct answer *a)
 {
     struct answer page = paging_cached_result(x, a);

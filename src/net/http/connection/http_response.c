@@ -165,8 +165,8 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
     put_headers(b, x);
     if (is_last_response(x)) {
         buf_put_str(b, "Connection: close\r\n");
-        /* Without this header, an HTTP/1.0 client waits for the connection to close. */
     } else if (x->in.version_1_0) {
+        /* Without this header, an HTTP/1.0 client waits for the connection to close. */
         buf_put_str(b, "Connection: keep-alive\r\n");
     }
     buf_put_str(b, "\r\n");
@@ -200,6 +200,8 @@ void respond_chunked(struct http_exchange *x, int status, const char *type)
     }
 }
 
+/* Sends the next part of a streamed response. An empty part ends the response. HTTP/1.0 has no
+ * chunked coding, so there the connection is closed instead. */
 void respond_chunk(struct http_exchange *x, struct span text)
 {
     struct buf *b = exchange_out(x);
@@ -274,7 +276,8 @@ void respond_continue(struct http_exchange *x)
 
 /* ---- Error responses ------------------------------------------------------------------------- */
 
-/* Writes the problem's `title` field, with the first letter of `text` capitalized. */
+/* Appends the `title` member of a JSON error response, with the first letter of `text`
+ * capitalized. */
 static void put_title(struct buf *b, const char *text)
 {
     char title[64];
@@ -293,7 +296,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     json_field_int(b, "status", status);
     json_field_string(b, "detail", span_of(e->message));
     json_field_string(b, "code", span_of(code));
-    if (e->code == ERR_NOAUTH) { /* The original hint describes RESP's AUTH, so it is replaced. */
+    if (e->code == ERR_NOAUTH) {
+        /* The error's own hint is about the RESP command AUTH, so HTTP clients get another. */
         json_field_string(b, "hint", span_of("send a name and password (Basic) or a key (Bearer)"));
     } else if (e->hint[0] != 0) {
         json_field_string(b, "hint", span_of(e->hint));
@@ -312,6 +316,8 @@ int problem_status(const struct error *e, bool has_key)
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);
 }
 
+/* Sends an error as an RFC 9457 "problem details" response. If `status` is 0, it is derived from
+ * the error code. `fields` holds extra JSON members. */
 void respond_problem(struct http_exchange *x, int status, const struct error *e, struct span fields)
 {
     struct buf b = BUF_INIT;

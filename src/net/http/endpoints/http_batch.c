@@ -109,8 +109,9 @@ static void on_service_result(struct request *r, const struct answer *a)
 static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
-    j->remaining =
-        j->count + 1; /* The extra count keeps the batch from completing inside this loop. */
+    /* Count one extra command, so that the batch cannot complete inside this loop. The final
+     * part_done() removes it. */
+    j->remaining = j->count + 1;
     for (size_t i = 0; i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
         const struct span *argv = arg_list_spans(&p->args);
@@ -236,6 +237,7 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     return rc == 0 && j->parts.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
+/* Handles POST /v1/batch by parsing the list of commands in the body and submitting them. */
 void http_batch_run(struct http_exchange *x)
 {
     char key[ID_BYTES_MAX + 1];

@@ -8,8 +8,9 @@
 #include "command/command_openapi.h"
 #include "net/http/connection/http_conn.h"
 
-/* Identifies a cached OpenAPI document. `streams` selects version 3.2 instead of 3.1. A background
- * job stores this key at the start of its `in` buffer. */
+/* Identifies a cached OpenAPI document by the command registry's change count and the OpenAPI
+ * version. `streams` is true for version 3.2 and false for 3.1. The background job that builds the
+ * document gets this struct at the start of its input. */
 struct document_key {
     uint64_t registry_changes;
     bool streams;
@@ -50,6 +51,8 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
 }
 
+/* Serves /openapi.json from the cache, or builds it on a background thread. The cache is emptied
+ * whenever the set of commands has changed. */
 void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;

@@ -78,6 +78,8 @@ static void put_root(const struct http_exchange *x, struct buf *out)
     buf_put_str(out, depth > 0 ? "" : ".");
 }
 
+/* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same
+ * page. */
 void page_redirect(struct http_exchange *x)
 {
     struct buf root = BUF_INIT;
@@ -87,8 +89,8 @@ void page_redirect(struct http_exchange *x)
     respond(x, 303, NULL, SPAN_EMPTY);
 }
 
-/* Copies HTML and prefixes each attribute value that starts with /page/ with the URL of the node's
- * root. */
+/* Copies HTML to `out`, and inserts the URL of the node's root before each attribute value that
+ * starts with /page/. The links then also work behind a proxy with a path prefix. */
 static void put_html(const struct http_exchange *x, struct span html, struct buf *out)
 {
     static const char link[] = "=\"/page/";
@@ -224,14 +226,16 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     }
 }
 
+/* Responds with 401 and an HTML page whose script requests the same URL again with the staff user's
+ * credentials. */
 void page_serve_login(struct http_exchange *x)
 {
     const struct page_file *file = &page_files[page_file_find(span_of("route.html"))];
     struct buf html = BUF_INIT;
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
-    /* The browser later replaces this page with the plugin's page but keeps this
-     * Content-Security-Policy. The policy must therefore equal the default policy of plugin
+    /* This login page's script later loads the plugin's page into the same document, which keeps
+     * this Content-Security-Policy. The policy must therefore equal the default policy of plugin
      * routes. */
     response_add_header(
         x, "Content-Security-Policy",
@@ -244,6 +248,8 @@ void page_serve_login(struct http_exchange *x)
     buf_free(&html);
 }
 
+/* Serves one file of the web pages. A file in the profile's `web.files` folder overrides the
+ * built-in file of the same name. */
 void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;

@@ -1,8 +1,9 @@
 /* Serves the routes of plugins under /x/NAME/ (docs/guides/plugin-routes.md).
  *
- * The route is chosen when the request's head has arrived, because it decides how the guard treats
- * the request and how large the body may be. A stream uses the chunked coding, and a stream that
- * fails ends without the last chunk, so the client can tell that it is incomplete. */
+ * The route is chosen as soon as the request's headers have arrived, because it decides whether a
+ * login is needed and how large the body may be. A streamed response uses the chunked coding. If
+ * the plugin fails, the stream ends without the last chunk, so the client can tell that it is
+ * incomplete. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -40,17 +41,17 @@ struct route_rates {
  * therefore cannot reset the counter of a busy address. */
 static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key, uint64_t now_ms)
 {
-    struct rate_counter *least = NULL;
+    struct rate_counter *lowest = NULL;
     for (size_t i = 0; i < RATE_WAYS; i++) {
         struct rate_counter *c = &rates->slots[(key + i) % RATE_SLOTS];
         c->count = now_ms < c->ends_ms ? c->count : 0;
         if (c->key == key && c->count > 0) {
             return c;
         }
-        least = least == NULL || c->count < least->count ? c : least;
+        lowest = lowest == NULL || c->count < lowest->count ? c : lowest;
     }
-    *least = (struct rate_counter){ .key = key, .ends_ms = now_ms + RATE_WINDOW_MS };
-    return least;
+    *lowest = (struct rate_counter){ .key = key, .ends_ms = now_ms + RATE_WINDOW_MS };
+    return lowest;
 }
 
 /* Counts the request toward the route's rate limit. Returns 0 if the request is allowed, and
@@ -123,6 +124,9 @@ static void reject(struct http_exchange *x, int status, int code, const char *me
     respond_error(x, status, code, "", "%s", message);
 }
 
+/* Finds the plugin route for a request whose headers have arrived, and applies the route's limits
+ * on request rate and body size. Returns the route's settings, or NULL after sending an error or a
+ * redirect. */
 const struct route_terms *plugin_find_route(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -307,11 +311,11 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
     if (user_meets(&x->user, terms->access, terms->staff_role)) {
         return true;
     }
-    bool navigates = span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
+    bool is_page_load = span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
     struct span accept = http_request_field(&x->in, "accept", 0);
-    navigates = navigates || (accept.len >= 9 && memcmp(accept.data, "text/html", 9) == 0);
+    is_page_load = is_page_load || (accept.len >= 9 && memcmp(accept.data, "text/html", 9) == 0);
     route_call_count(x->route, 401);
-    if (x->user.name.len == 0 && navigates && span_is(x->in.method, "GET")) {
+    if (x->user.name.len == 0 && is_page_load && span_is(x->in.method, "GET")) {
         page_serve_login(x);
     } else {
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
@@ -337,6 +341,7 @@ static bool identify_guest(struct http_exchange *x)
     return true;
 }
 
+/* Checks that the user may call the plugin's route, and passes the request to the plugin. */
 void plugin_serve(struct http_exchange *x)
 {
     static const struct route_output output = { on_respond, on_write, on_end, on_fail };

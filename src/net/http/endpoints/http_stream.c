@@ -29,9 +29,9 @@
 #include "net/http/connection/http_conn.h"
 #include "service/watching/event_reader.h"
 
-/* An event's state is normally available within milliseconds. If the state is still missing after
- * this time, the response headers are sent anyway, so that the client knows that the stream is
- * open. */
+/* How long a new stream may wait for the event's seat statuses, which normally arrive within
+ * milliseconds. After this time, the response headers are sent anyway, so that the client knows
+ * that the stream is open. */
 #define BEGIN_MS     2000
 /* Interval between heartbeat events. A page can treat the stream as dead after it has missed a
  * few. */
@@ -42,8 +42,10 @@ struct http_stream {
     struct http_exchange *exchange;
     struct event_reader *reader;
     uint64_t last_write_ms; /* Time of the last write. */
-    bool heartbeat; /* True to send heartbeats as events, because JavaScript cannot see comments. */
-    bool full;      /* True if serving stopped because the output buffer was full. */
+    /* True if heartbeats are sent as server-sent events. By default they are comment lines, which
+     * JavaScript cannot see. */
+    bool heartbeat;
+    bool full; /* True if serving stopped because the output buffer was full. */
     bool ready, headers_sent;
 };
 
@@ -90,12 +92,12 @@ static void make_unready(struct http_stream *s)
 }
 
 /* Queues the stream `arg` to be served, because its event has new changes. */
-static void on_news(void *arg) { make_ready(arg); }
+static void on_changes(void *arg) { make_ready(arg); }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
 
 /* Records the time of a write to the stream, and schedules a flush of its connection. */
-static void note_write(struct http_stream *s)
+static void record_write(struct http_stream *s)
 {
     s->last_write_ms = now_ms(s->exchange->conn->server);
     http_conn_schedule_flush(s->exchange->conn);
@@ -128,7 +130,7 @@ static void begin_stream(struct http_stream *s)
             buf_printf(exchange_out(x), "retry: %u\n\n",
                        1000 + (unsigned)(x->conn->id * 977 % 2000));
         }
-        note_write(s);
+        record_write(s);
     }
 }
 
@@ -158,7 +160,7 @@ static void put_event(struct http_stream *s, const struct event_update *item)
     put_data(b, item->json);
     s->exchange->conn->server->streams->round_bytes += item->json.len;
     buf_put_u8(b, '\n');
-    note_write(s);
+    record_write(s);
 }
 
 /* Ends an event stream normally, first sending the response headers if necessary. */
@@ -183,6 +185,8 @@ static void fail_stream(struct http_stream *s, const struct error *e)
     respond_problem(x, 0, &why, span_make("", 0));
 }
 
+/* Ends an event stream because the node is stopping. A browser gets a normal end of stream instead
+ * of an error, so that it reconnects. */
 void http_stream_end(struct http_exchange *x)
 {
     static const struct error stopping = { .code = ERR_NOTREADY,
@@ -211,10 +215,10 @@ static bool serve_stream(struct http_stream *s)
     struct error e;
     bool wrote_any = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
+        /* This node is not up to date, so end the stream. A browser's new stream stays open
+         * instead, which gives this node BEGIN_MS to catch up. */
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
-            /* If the stream was not ended above, it stays open so that this node has BEGIN_MS to
-             * catch up. */
         }
         return true;
     }
@@ -246,19 +250,20 @@ static bool serve_stream(struct http_stream *s)
 static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
-    unsigned written = 0, seen = 0;
+    unsigned written = 0, visited = 0;
     streams->scheduled = false;
     streams->round_bytes = 0;
     while (streams->ready.first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
-           written < HTTP_STREAMS_TURN && seen < 8 * HTTP_STREAMS_TURN) {
+           written < HTTP_STREAMS_TURN && visited < 8 * HTTP_STREAMS_TURN) {
         struct http_stream *s = streams->ready.first;
         make_unready(s);
         written += serve_stream(s);
-        seen++;
+        visited++;
     }
     schedule(streams, HTTP_STREAMS_MS);
 }
 
+/* Resumes an event stream that was paused because its output buffer was full. */
 void http_stream_drained(struct http_exchange *x)
 {
     if (x->stream->full) {
@@ -266,6 +271,9 @@ void http_stream_drained(struct http_exchange *x)
     }
 }
 
+/* Runs once per second for each event stream. Sends the response headers if a browser has waited
+ * too long for them, sends a heartbeat if one is due, and queues the stream to check for
+ * changes. */
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
@@ -276,7 +284,7 @@ void http_stream_tick(struct http_exchange *x, uint64_t now)
         now >= s->last_write_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
         has_buffer_space(x)) {
         buf_put_str(exchange_out(x), s->heartbeat ? "event: heartbeat\ndata: {}\n\n" : ":\n\n");
-        note_write(s);
+        record_write(s);
     }
     make_ready(s);
 }
@@ -329,9 +337,9 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
             has_index = true;
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
-            /* An unknown parameter is ignored on a reconnect, because a browser stops reconnecting
-             * after an error. */
         } else if (!resumes) {
+            /* Only a first request is rejected for an unknown parameter. On a reconnect, an error
+             * would make the browser stop reconnecting. */
             respond_error(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
                           "a stream does not support the parameter '%.*s'",
                           SPAN_ARG(text_beginning(pair, 60)));
@@ -354,6 +362,7 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
     return true;
 }
 
+/* Starts a response that streams an event's seat changes as server-sent events. */
 void http_stream_open(struct http_exchange *x, struct span event)
 {
     struct http *h = x->conn->server;
@@ -368,7 +377,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
     }
     struct http_stream *s = streams_of(h) != NULL ? mem_zalloc(sizeof *s) : NULL;
     if (s != NULL) {
-        s->reader = event_reader_open(h->o.service, event, after, &x->user, on_news, s);
+        s->reader = event_reader_open(h->o.service, event, after, &x->user, on_changes, s);
     }
     if (s == NULL || s->reader == NULL) {
         mem_free(s);

@@ -122,13 +122,13 @@ static void write_outcomes(const struct command_metric *c, struct buf *out)
     for (int code = 0; code < ERR_COUNT_; code++) {
         const char *name = code == 0 ? "OK" : error_wire(code);
         uint64_t count = c->outcomes[code];
-        bool first = true;
+        bool first_with_name = true;
         for (int other = 1; code > 0 && other < ERR_COUNT_; other++) {
-            bool same = other != code && strcmp(error_wire(other), name) == 0;
-            first = first && !(same && other < code);
-            count += same ? c->outcomes[other] : 0;
+            bool same_name = other != code && strcmp(error_wire(other), name) == 0;
+            first_with_name = first_with_name && !(same_name && other < code);
+            count += same_name ? c->outcomes[other] : 0;
         }
-        if (first && count > 0) {
+        if (first_with_name && count > 0) {
             buf_printf(out, "usher_requests_total{command=\"%s\",outcome=\"%s\"} %llu\n", c->name,
                        name, (unsigned long long)count);
         }
@@ -141,11 +141,11 @@ static void write_histogram(const struct histogram_ns *h, const char *name, cons
 {
     const char *comma = label[0] != 0 ? "," : "", *open = label[0] != 0 ? "{" : "";
     const char *close = label[0] != 0 ? "}" : "";
-    uint64_t below = 0;
+    uint64_t cumulative = 0;
     for (size_t i = 0; i < BOUNDS_COUNT; i++) {
-        below += h->buckets[i];
+        cumulative += h->buckets[i];
         buf_printf(out, "%s_bucket{%s%sle=\"%s\"} %llu\n", name, label, comma, bounds[i].le,
-                   (unsigned long long)below);
+                   (unsigned long long)cumulative);
     }
     buf_printf(out, "%s_bucket{%s%sle=\"+Inf\"} %llu\n", name, label, comma,
                (unsigned long long)h->count);

@@ -79,9 +79,9 @@ static bool is_known_host(const struct http_exchange *x)
 
 static bool is_allowed_origin(const struct http_exchange *x, struct span origin)
 {
-    const char *const *one = x->conn->server->o.origins;
-    for (; one != NULL && *one != NULL; one++) {
-        if (text_ieq(origin, span_of(*one))) {
+    const char *const *allowed = x->conn->server->o.origins;
+    for (; allowed != NULL && *allowed != NULL; allowed++) {
+        if (text_ieq(origin, span_of(*allowed))) {
             return true;
         }
     }
@@ -170,13 +170,13 @@ static bool is_write_request(const struct http_exchange *x)
 bool guard_trusts_local(const struct http *h)
 {
     const struct config_web *web = h->o.web;
-    bool named = web != NULL && web->names != NULL && web->names[0] != NULL;
-    return access_count(h->o.access) == 0 && !named && !proxy_expected(h);
+    bool has_names = web != NULL && web->names != NULL && web->names[0] != NULL;
+    return access_count(h->o.access) == 0 && !has_names && !proxy_expected(h);
 }
 
-/* Returns true if the request comes directly from a trusted local client, and not through a proxy.
- * An Origin header that differs from Host on a same-origin request shows that a proxy has rewritten
- * Host. */
+/* Returns true if the request gets admin access without a login: the node trusts local clients, and
+ * the request comes from this machine without passing through a proxy. An Origin header that
+ * differs from Host also counts as a sign of a proxy, which has rewritten Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
@@ -195,9 +195,10 @@ static bool needs_login(const struct http_exchange *x)
  * is safe if a page of another site cannot have sent the request. */
 static bool is_safe_for_plugin(const struct http_exchange *x)
 {
-    bool own_page = has_header(x, "sec-fetch-site") || has_header(x, "origin");
-    /* A form can only POST, and browsers send a preflight before other methods. */
-    return (own_page && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
+    bool origin_known = has_header(x, "sec-fetch-site") || has_header(x, "origin");
+    /* Another site's form can only POST. For other methods, browsers first send a CORS
+     * preflight. */
+    return (origin_known && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
 }
 
 /* Returns true if a write request has an acceptable origin and content type. Otherwise responds
@@ -224,13 +225,13 @@ bool guard_accepts(struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
     const struct http_options *o = &x->conn->server->o;
-    bool named = origin.data != NULL && is_allowed_origin(x, origin),
+    bool origin_listed = origin.data != NULL && is_allowed_origin(x, origin),
          cross_origin = is_cross_origin(x);
     proxy_strip_prefix(x);
     if (o->origins != NULL && o->origins[0] != NULL) {
         response_add_header(x, "Vary", "Origin");
     }
-    if (named) {
+    if (origin_listed) {
         put_cors(x, origin);
     }
     if (!is_known_host(x)) {
@@ -238,7 +239,7 @@ bool guard_accepts(struct http_exchange *x)
                       "'%.*s' is not a name of this node", (int)x->in.host.len, x->in.host.data);
         return false;
     }
-    if (named && has_header(x, "access-control-request-method")) {
+    if (origin_listed && has_header(x, "access-control-request-method")) {
         respond_preflight(x);
         return false;
     }
@@ -246,14 +247,14 @@ bool guard_accepts(struct http_exchange *x)
     if (plugin_has_path(x) && (route = plugin_find_route(x)) == NULL) {
         return false;
     }
-    bool logs_in = route != NULL ? route->access > ACCESS_PUBLIC : needs_login(x);
-    bool open_to_all = route != NULL && !logs_in && !route->guest;
+    bool uses_login = route != NULL ? route->access > ACCESS_PUBLIC : needs_login(x);
+    bool open_to_all = route != NULL && !uses_login && !route->guest;
     x->user = access_anonymous(o->access);
-    if (cross_origin || !logs_in || !is_local_admin(x)) {
+    if (cross_origin || !uses_login || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }
-    if (!open_to_all && is_write_request(x) && !check_write(x, cross_origin && !named)) {
+    if (!open_to_all && is_write_request(x) && !check_write(x, cross_origin && !origin_listed)) {
         return false;
     }
-    return !logs_in || login_check(x);
+    return !uses_login || login_check(x);
 }

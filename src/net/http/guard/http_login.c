@@ -34,12 +34,13 @@ struct login_job {
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
     bool ok;
-    /* For an API key, `name` holds the key of the API key's record in the store. */
+    /* The credentials to check. For an API key, `name` is instead the key-value store's key under
+     * which the API key's record is stored. */
     struct buf name, password;
 };
 
 /* Returns a buffer's contents as a span whose pointer is never NULL. */
-static struct span view(const struct buf *b)
+static struct span non_null_span(const struct buf *b)
 {
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
@@ -147,7 +148,8 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
 static void job_run(struct env_job *work)
 {
     struct login_job *j = work->arg;
-    j->ok = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
+    j->ok = access_check_slow(j->server->o.access, non_null_span(&j->name),
+                              non_null_span(&j->password));
 }
 
 /* Dequeues and frees a password check, and resumes its request. `user` is NULL if the login
@@ -172,7 +174,8 @@ static void job_done(struct env_job *work)
     struct http *h = j->server;
     struct policy_user user;
     if (j->ok) {
-        access_cache_password(h->o.access, view(&j->name), view(&j->password), &user);
+        access_cache_password(h->o.access, non_null_span(&j->name), non_null_span(&j->password),
+                              &user);
     }
     job_finish(j, j->ok ? &user : NULL);
     start_next_job(h);
@@ -186,10 +189,10 @@ static void start_next_job(struct http *h)
     while (h->login_jobs.first != NULL) {
         struct login_job *j = h->login_jobs.first;
         struct policy_user user;
-        enum access_result v =
-            j->conn == NULL || seconds_blocked(j->conn) > 0
-                ? ACCESS_DENIED
-                : access_check(h->o.access, view(&j->name), view(&j->password), &user);
+        enum access_result v = j->conn == NULL || seconds_blocked(j->conn) > 0
+                                   ? ACCESS_DENIED
+                                   : access_check(h->o.access, non_null_span(&j->name),
+                                                  non_null_span(&j->password), &user);
         if (v == ACCESS_SLOW) {
             h->o.env->ops->job(h->o.env, &j->work);
             return;
@@ -280,9 +283,10 @@ static bool check_basic(struct http_exchange *x, struct span text)
         return false;
     }
     if (read_basic(text, &name, &password)) {
-        x->conn->attempt.user = hash64(view(&name).data, name.len) | 1;
+        x->conn->attempt.user = hash64(non_null_span(&name).data, name.len) | 1;
         if (seconds_blocked(x->conn) == 0) {
-            result = access_check(h->o.access, view(&name), view(&password), &user);
+            result =
+                access_check(h->o.access, non_null_span(&name), non_null_span(&password), &user);
         }
     }
     if (result == ACCESS_GRANTED) {
@@ -352,12 +356,14 @@ static void on_caught_up(void *arg, int status, uint64_t index)
                                             .message = "this node cannot check the key now",
                                             .hint = "try again, or use another node" };
     struct login_job *j = arg;
-    struct http_conn *c = j->conn; /* If `c` is NULL, the server may have been freed too. */
+    /* `c` is NULL if the connection has closed. The HTTP server may then have been freed too. */
+    struct http_conn *c = j->conn;
     (void)index;
     if (c != NULL && status != 0) {
         resume_request(c, NULL, &no_leader);
     } else if (c != NULL) {
-        resume_request(c, find_key(c->reading, view(&j->name)) ? &c->reading->user : NULL, NULL);
+        resume_request(c, find_key(c->reading, non_null_span(&j->name)) ? &c->reading->user : NULL,
+                       NULL);
     }
     job_free(j);
 }
@@ -373,14 +379,14 @@ static bool check_bearer(struct http_exchange *x, struct span key)
     struct error e;
     hash_sha256_hex(key.data, key.len, store_key + sizeof KEY_PREFIX - 1);
     x->conn->attempt.key = hash64(key.data, key.len) | 1;
-    bool current = service_check_current(s, &e) == 0;
-    bool readable = current || (c != NULL && cluster_local_ready(c, &e) == 0);
-    if (readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
+    bool up_to_date = service_check_current(s, &e) == 0;
+    bool store_readable = up_to_date || (c != NULL && cluster_local_ready(c, &e) == 0);
+    if (store_readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
         find_key(x, span_of(store_key))) {
         x->conn->failures = 0;
         return true;
     }
-    if (!current) {
+    if (!up_to_date) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
@@ -422,6 +428,8 @@ static bool begin_attempt(struct http_exchange *x)
     return h->throttle != NULL;
 }
 
+/* Authenticates a request by its Authorization header, if it has one. Returns false if an error was
+ * sent, or if the check continues in the background and resumes the request later. */
 bool login_check(struct http_exchange *x)
 {
     struct span value = http_request_field(&x->in, "authorization", 0);

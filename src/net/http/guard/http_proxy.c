@@ -108,6 +108,8 @@ static bool is_forwarding_header(struct span name)
     return starts_with(name, "x-forwarded") || starts_with(name, "x-original-");
 }
 
+/* Returns true if the request seems to have come through a proxy: it has a forwarding header, comes
+ * from a trusted proxy's address, or uses HTTP/1.0, as some proxies do. */
 bool proxy_detected(const struct http_exchange *x)
 {
     for (size_t i = 0; i < x->in.fields_count; i++) {
@@ -194,29 +196,31 @@ struct proxy_chain {
 };
 
 /* Follows the chain of trusted proxies back to the client, using only one forwarding header.
- * X-Forwarded-For takes precedence over Forwarded and X-Real-IP, because a proxy that sets it
- * usually passes on the client's own values of the other two unchanged. */
+ * X-Forwarded-For takes precedence over Forwarded and X-Real-IP. A proxy that sets X-Forwarded-For
+ * usually leaves the other two headers unchanged, so the client could have forged them. */
 static struct proxy_chain follow_hops(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
-    struct proxy_chain f = { .element = SPAN_EMPTY };
+    struct proxy_chain chain = { .element = SPAN_EMPTY };
     struct hops hops = hops_of(x, "x-forwarded-for");
-    bool standard = hops.lines == 0 && http_request_field(&x->in, "forwarded", 0).data != NULL;
+    bool uses_forwarded =
+        hops.lines == 0 && http_request_field(&x->in, "forwarded", 0).data != NULL;
     if (hops.lines == 0) {
-        hops = hops_of(x, standard ? "forwarded" : "x-real-ip");
+        hops = hops_of(x, uses_forwarded ? "forwarded" : "x-real-ip");
     }
-    memcpy(f.address, x->conn->peer.address, 16);
+    memcpy(chain.address, x->conn->peer.address, 16);
     struct span item;
-    while (is_trusted(p, f.address) && hops_next(&hops, &item)) {
+    while (is_trusted(p, chain.address) && hops_next(&hops, &item)) {
         uint8_t hop[16];
-        f.proxies++;
-        f.element = standard ? item : SPAN_EMPTY;
-        if (!ip_parse(standard ? parameter(item, "for=") : item, hop)) {
-            break; /* The hop has no address, so keep that of the proxy that reported it. */
+        chain.proxies++;
+        chain.element = uses_forwarded ? item : SPAN_EMPTY;
+        if (!ip_parse(uses_forwarded ? parameter(item, "for=") : item, hop)) {
+            /* This entry has no valid address, so the proxy that added it counts as the client. */
+            break;
         }
-        memcpy(f.address, hop, 16);
+        memcpy(chain.address, hop, 16);
     }
-    return f;
+    return chain;
 }
 
 /* Returns the value that the outermost trusted proxy put into `header`. If the request lacks that
@@ -228,11 +232,11 @@ static struct span forwarded_value(const struct http_exchange *x, const char *he
     if (!peer_is_trusted(x)) {
         return SPAN_EMPTY;
     }
-    struct proxy_chain f = follow_hops(x);
+    struct proxy_chain chain = follow_hops(x);
     struct hops hops = hops_of(x, header);
-    struct span value = name != NULL ? parameter(f.element, name) : SPAN_EMPTY;
-    size_t read = 0;
-    while (hops_next(&hops, &value) && ++read < f.proxies) {
+    struct span value = name != NULL ? parameter(chain.element, name) : SPAN_EMPTY;
+    size_t items_read = 0;
+    while (hops_next(&hops, &value) && ++items_read < chain.proxies) {
     }
     return value;
 }
@@ -252,6 +256,8 @@ static bool is_plain(struct span text, const char *punctuation)
 
 /* ---- The client ----------------------------------------------------------------------------- */
 
+/* Stores the client's IP address in `out`, following the forwarding headers of trusted proxies.
+ * Logs a warning if requests arrive through a proxy that is not trusted. */
 void proxy_client(const struct http_exchange *x, uint8_t out[16])
 {
     struct http *h = x->conn->server;
@@ -291,9 +297,10 @@ static bool is_below(struct span path, struct span prefix)
            (path.len == prefix.len || path.data[prefix.len] == '/');
 }
 
-/* Returns true if the public path prefix collides with one of the node's own paths. Under the
- * prefix /shop, for example, /shop/events/1 could be the page or the API. The node does not strip
- * such a prefix from request paths, so the proxy must strip it. */
+/* Returns true if the path prefix under which a proxy publishes this node is also one of the node's
+ * own paths. With the prefix /shop, for example, /shop/events/1 could mean the page /events/1 or
+ * the API route /shop/events/1. The node does not strip such a prefix from request paths, so the
+ * proxy must strip it. */
 static bool is_ambiguous(struct span prefix)
 {
     static const char *const own[] = { "/v1", "/shop", "/events", "/orders", "/staff", "/page" };
@@ -320,12 +327,16 @@ static struct span public_prefix(const struct http_exchange *x)
     return valid ? prefix : SPAN_EMPTY;
 }
 
+/* Returns the path prefix to put before this node's paths in links. A prefix that collides with one
+ * of the node's own paths is used only if the request came through a proxy. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);
     return is_ambiguous(prefix) && !proxy_detected(x) ? SPAN_EMPTY : prefix;
 }
 
+/* Removes the path prefix of the public URL (`web.url`) from the request's path, unless the proxy
+ * has already done so. */
 void proxy_strip_prefix(struct http_exchange *x)
 {
     struct span prefix = x->conn->server->proxies->prefix, path = x->in.path;

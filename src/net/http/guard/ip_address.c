@@ -31,6 +31,7 @@ static unsigned parse_bare(struct span text, uint8_t out[16])
     return inet_pton(AF_INET, host, out + V4_PREFIX_BYTES) == 1 ? 32 : 0;
 }
 
+/* Parses an IPv4 or IPv6 address. A port, and the brackets around an IPv6 address, are ignored. */
 bool ip_parse(struct span text, uint8_t out[16])
 {
     const char *colon = text.len > 0 ? memchr(text.data, ':', text.len) : NULL;
@@ -65,6 +66,8 @@ bool ip_range_parse(struct span text, struct ip_range *out)
     return true;
 }
 
+/* Returns true if the CIDR range contains the address. An IPv6 range such as ::/0 does not contain
+ * IPv4 addresses. */
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
 {
     unsigned bytes = range->bits / 8, rest = range->bits % 8;

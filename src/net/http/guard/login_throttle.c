@@ -65,6 +65,8 @@ static struct counter *counter_of(struct login_throttle *t, const struct login_a
     return own != NULL ? own : find(t, id_of(t, a->address, 0), add, now_ms);
 }
 
+/* Returns the number of seconds for which this login attempt is blocked after too many failures, or
+ * 0 if it may be checked now. */
 unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     const struct counter *c = counter_of(t, a, false, now_ms);
@@ -72,6 +74,8 @@ unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, 
     return blocked ? (unsigned)((c->resets_ms - now_ms + 999) / 1000) : 0;
 }
 
+/* Counts a failed login, and returns whether it was counted. Repeating the same wrong API key
+ * counts only once. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     struct counter *c = counter_of(t, a, true, now_ms);
@@ -87,6 +91,8 @@ bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, u
     return true;
 }
 
+/* Records a successful login. For AUTH_KNOWN_MS, this user then has a separate failure counter at
+ * this address, so that other people's failed logins cannot lock the user out. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     find(t, id_of(t, a->address, a->user), true, now_ms)->expires_ms = now_ms + AUTH_KNOWN_MS;

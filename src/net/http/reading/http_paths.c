@@ -34,6 +34,9 @@ bool method_matches(const struct http_exchange *x, const char *method)
            (span_is(x->in.method, "HEAD") && strcmp(method, "GET") == 0);
 }
 
+/* Responds to a request that matched no route. `reads` is true if the path has a GET route, and
+ * `writes` if it has a POST route. If it has neither, the status is 404. Otherwise the response
+ * lists the allowed methods. */
 void respond_no_route(struct http_exchange *x, bool reads, bool writes)
 {
     if (!reads && !writes && !span_is(x->in.path, "*")) {

@@ -24,10 +24,10 @@ enum byte_class {
     C_LF,
     C_SP,
     C_TAB,
-    C_HEX,   /* Hexadecimal digits, allowed in names, targets and chunk sizes. */
-    C_WORD,  /* Allowed in names and targets. */
-    C_MARK,  /* Allowed in names but not in targets. */
-    C_PATH,  /* Allowed in URLs but not in names. */
+    C_HEX,   /* Hexadecimal digits. Allowed in header names, URLs and chunk sizes. */
+    C_WORD,  /* Allowed in header names and in URLs. */
+    C_MARK,  /* Allowed in header names but not in URLs. */
+    C_PATH,  /* Allowed in URLs but not in header names. */
     C_COLON, /* Allowed in URLs. Ends a header name. */
     C_SEMI,  /* Allowed in URLs. Ends a chunk size. */
     C_EQUAL, /* Allowed in URLs. Ends the name of a chunk extension. */
@@ -88,7 +88,7 @@ enum reader_state {
     S_SIZE_LF,
     S_DATA_CR,
     S_DATA_LF,
-    S_TABLE_END, /* The following states have no row in the table. */
+    S_TABLE_END, /* The states after this one have no row in the transition table. */
     S_BODY,
     S_CHUNK,
     S_DONE,
@@ -180,6 +180,8 @@ static struct span head_span(const struct http_request *q, uint16_t at, uint16_t
     return span_make((const char *)q->head.data + at, len);
 }
 
+/* Returns the value of the i-th header with this name, counting from 0 and ignoring case. The
+ * span's data is NULL if there is no such header. */
 struct span http_request_field(const struct http_request *q, const char *name, size_t i)
 {
     struct span wanted = span_of(name);
@@ -214,10 +216,10 @@ static bool check_version(struct http_reader *r, struct span version)
     if (q->version_1_0 || span_is(version, "HTTP/1.1")) {
         return true;
     }
-    bool other = version.len == 8 && memcmp(version.data, "HTTP/", 5) == 0;
-    (void)fail(r, other ? 505 : 400,
-               other ? "only HTTP/1.0 and HTTP/1.1 are supported"
-                     : "the first line does not end with the version and CR LF");
+    bool other_version = version.len == 8 && memcmp(version.data, "HTTP/", 5) == 0;
+    (void)fail(r, other_version ? 505 : 400,
+               other_version ? "only HTTP/1.0 and HTTP/1.1 are supported"
+                             : "the first line does not end with the version and CR LF");
     return false;
 }
 
@@ -437,13 +439,13 @@ static bool field_begin(struct http_reader *r, uint16_t at)
     return true;
 }
 
-/* Records the positions of the head's parts when the byte at offset `at` moves the parser from
- * r->state to `next`. Returns false on error. */
+/* Records where the method, URL, version and headers start and end in the request. Called when the
+ * byte at offset `at` moves the parser from r->state to `next`. Returns false on error. */
 static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
 {
     struct http_request *q = r->request;
     struct http_field *f = &q->fields[q->fields_count > 0 ? q->fields_count - 1 : 0];
-    bool field = !r->trailers;
+    bool is_header = !r->trailers;
     switch (next) {
     case S_METHOD: r->method = at; break;
     case S_TARGET_FIRST: r->method_len = (uint16_t)(at - r->method); break;
@@ -455,17 +457,17 @@ static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
     case S_LINE_LF: r->version_len = (uint16_t)(at - r->version); break;
     case S_NAME: return field_begin(r, at);
     case S_BLANK:
-        if (field) {
+        if (is_header) {
             f->name_len = (uint16_t)(at - f->name);
         }
         break;
     case S_VALUE:
-        if (field) {
+        if (is_header) {
             f->value = at;
         }
         break;
     case S_FIELD_LF:
-        if (field && r->state == S_VALUE) {
+        if (is_header && r->state == S_VALUE) {
             f->value_len = (uint16_t)(at - f->value);
         }
         break;

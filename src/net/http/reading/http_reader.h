@@ -21,10 +21,11 @@ struct http_field {
 
 struct http_request {
     struct buf head, body; /* Owned by the request and freed by http_request_free(). */
-    struct span method;    /* This and the next three spans are valid once the head is complete. */
-    struct span path;      /* For example "/v1/events/1", still percent-encoded. */
-    struct span query;     /* The text after the "?". May be empty. */
-    struct span host; /* For example "localhost:8000". Empty if an HTTP/1.0 request has no Host. */
+    /* `method`, `path`, `query` and `host` are valid once all headers have been parsed. */
+    struct span method;
+    struct span path;  /* For example "/v1/events/1", still percent-encoded. */
+    struct span query; /* The text after the "?". May be empty. */
+    struct span host;  /* For example "localhost:8000". Empty if an HTTP/1.0 request has no Host. */
     struct http_field fields[HTTP_FIELDS_MAX];
     uint16_t fields_count;
     bool version_1_0;

@@ -67,14 +67,14 @@ static const struct arg_def *find_argument(const struct command_def *command, st
 static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
-    unsigned least = 1 + (unsigned)(name.len / 3);
+    unsigned best_distance = 1 + (unsigned)(name.len / 3);
     (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", g->command->name,
                     TRUNCATED(name));
     for (size_t i = 0; i < g->command->args_count; i++) {
-        unsigned d = text_distance(name, span_of(g->command->args[i].name), least);
-        if (d <= least) {
+        unsigned d = text_distance(name, span_of(g->command->args[i].name), best_distance);
+        if (d <= best_distance) {
             best = g->command->args[i].name;
-            least = d;
+            best_distance = d;
         }
     }
     if (best != NULL) {
@@ -87,7 +87,7 @@ static int unknown_argument(struct collector *g, struct span name)
  * has one. */
 static int collect(struct collector *g, const struct arg_def *def, struct span text)
 {
-    struct collected_value one = { def, g->text.len, text.len };
+    struct collected_value value = { def, g->text.len, text.len };
     const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
     for (size_t i = 0; !def->many && i < g->count; i++) {
         if (all[i].def == def) {
@@ -99,7 +99,7 @@ static int collect(struct collector *g, const struct arg_def *def, struct span t
                          REQUEST_ARGS_MAX);
     }
     buf_put(&g->text, text.data, text.len);
-    buf_put(&g->given, &one, sizeof one);
+    buf_put(&g->given, &value, sizeof value);
     g->count++;
     return g->text.failed || g->given.failed ? error_set(g->e, ERR_NOMEM, "out of memory") : 0;
 }
@@ -310,6 +310,8 @@ static int collect_object(struct collector *g, struct json_scan *s)
     return g->e->code;
 }
 
+/* Converts the JSON object `json` into a command's argument list in `out`. If `request` is not
+ * empty, it becomes the option --request, the request ID. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
                          struct arg_list *out, struct error *e)
 {
@@ -376,6 +378,8 @@ static int collect_query_pair(struct collector *g, struct span pair, struct buf 
     return collect_flag(g, def, on);
 }
 
+/* Converts a URL's query string into a command's argument list in `out`. `positionals` supplies the
+ * command's first `count` arguments. */
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
                           size_t count, struct span query, struct arg_list *out, struct error *e)
 {

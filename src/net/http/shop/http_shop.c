@@ -53,10 +53,10 @@ static const struct command_def *find_declared(const struct registry *registry, 
 
 /* Returns the command that guests reach at this path, or NULL.
  *
- * A user-defined command may have the same name as a built-in command that was added later. The
- * built-in command is then still served at /shop/usher:NAME, and also at /shop/NAME unless another
- * command declares that route. The shop's original commands have no such fallback, so that guests
- * cannot bypass a policy that overrides them. */
+ * A command that declares the route comes first. Otherwise /shop/NAME and /shop/usher:NAME both
+ * mean the built-in command NAME, which keeps it reachable if a user-defined command has taken its
+ * name. Commands from versions 0.1.0 and 0.2.0 have no such fallback, so that guests cannot bypass
+ * a policy that overrides them. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
@@ -88,7 +88,9 @@ static bool use_command(struct http_exchange *x, const struct command_def *def)
     return true;
 }
 
-/* Returns the request's handler, or NULL after responding with an error. */
+/* Returns the handler for a request to the shop, and stores the command that it runs in x->shop.
+ * The fixed routes are tried first, and then the routes that commands declare for guests. Returns
+ * NULL after responding with an error. */
 static shop_handler find_handler(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
@@ -124,6 +126,8 @@ static shop_handler find_handler(struct http_exchange *x)
     return NULL;
 }
 
+/* Handles a request under /shop/. It identifies the guest, finds the route's handler and runs it as
+ * that guest. */
 void shop_serve(struct http_exchange *x)
 {
     if (!shop_is_open(x->conn->server)) {
@@ -135,10 +139,10 @@ void shop_serve(struct http_exchange *x)
     struct error e;
     /* The shop's settings are served even if this node is not up to date, because they list the
      * other nodes and do not depend on the replicated state. */
+    /* If `run` is NULL, an error has been sent and `x` may have been freed. */
     if (run != NULL && run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
-        /* If `run` is NULL, an error was already sent and x may have been freed. */
     } else if (run != NULL) {
         x->user = (struct policy_user){ .name = span_of(GUEST_USER),
                                         .access = ACCESS_PUBLIC,

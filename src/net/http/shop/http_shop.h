@@ -9,31 +9,35 @@
 
 /* The state of one guest request. It is freed with its exchange. */
 struct shop_request {
-    /* The route's command, or NULL. It has a `guest` declaration, and the request holds a reference
-     * to it. */
+    /* The command that this route runs, or NULL. Its definition allows guests to call it. The
+     * request holds a reference to the definition. */
     struct command_def *command;
     char command_name[NAME_BYTES_MAX]; /* The name under which `command` is submitted. */
     struct guest guest;
-    /* The guest identities that this browser used earlier, most recent first. */
+    /* The guests that this browser acted as before its guest cookie was replaced, most recent
+     * first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
-    size_t unlisted; /* Number of earlier identities whose orders shop_orders() has yet to read. */
+    /* The number of guests in `earlier` whose orders shop_orders() has yet to read. */
+    size_t unlisted;
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
     uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
     struct buf path_id;  /* The decoded ID from the URL path. */
     /* The command's JSON arguments, or a response that is built from several commands. */
     struct buf body;
-    uint64_t index; /* Log index of the first response, if several commands are combined. */
+    /* If the response combines several commands, the log index at which the first of them was
+     * read. */
+    uint64_t index;
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
     struct shown_order current_order; /* The guest's order that the request names. */
-    /* The name of this request's provisional hold, which counts the requested seats toward the
-     * quotas until the command has finished. */
+    /* The name under which the requested seats count toward the quotas until the command has
+     * finished. */
     char hold[24];
     uint64_t event_hash; /* Hash of the `event` argument. */
-    /* The parsed form of x->args. It is set only by shop_run_command(), and not for the shop's
-     * fixed routes. */
+    /* The parsed command and arguments. Only shop_run_command() sets this; routes with a handler of
+     * their own leave it empty. */
     struct call call;
     unsigned places;
     bool has_code, streams;
@@ -49,15 +53,16 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns true if `allowed` lists every parameter of the URL's query. Otherwise responds with an
  * error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
-/* Returns the secret that signs guest keys. It is empty below feature level 3. */
+/* Returns the secret that signs the keys in buyers' links. It is empty until the cluster has been
+ * upgraded to feature level 3. */
 struct span shop_key_secret(const struct http_exchange *x);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
-/* Returns this browser's guest identity, current or earlier, that has this customer ID. Returns
- * NULL if there is none. */
+/* Returns the guest with this customer ID if the browser has that guest's token, either as its
+ * current token or as an earlier one. Returns NULL otherwise. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
-/* Makes `g` the browser's current guest identity, adds the previous identity to the list of earlier
- * ones, and sets the cookies. */
+/* Makes the browser act as the guest `g` from now on, by setting its cookies. The previous guest's
+ * token is kept in the cookie for earlier guests. */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
 /* Submits x->args with the access level that the command declares for guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result);
@@ -78,10 +83,12 @@ bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
 /* Counts the seats that the call requests toward the quotas of the guest's address, until
  * shop_settle_quota() is called. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
-/* Replaces the provisional seat count from shop_reserve_quota() with the command's result. `order`
- * is the resulting order, or NULL. `granted` is true if the command succeeded. */
+/* Updates the quotas after a command has finished, replacing the seat count that
+ * shop_reserve_quota() added in advance. `order` is the resulting order, or NULL. `granted` is true
+ * if the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
-/* Adds RateLimit headers for the quotas `from` to `to`. */
+/* Adds RateLimit headers for a range of quotas. `from` and `to` are the first and the last enum
+ * visitor_quota to include. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
 /* http_shop_picture.c */

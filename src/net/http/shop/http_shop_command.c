@@ -1,13 +1,14 @@
-/* Runs a command at the route that its `guest` declaration gives it.
+/* Runs a command for a guest of the shop. The `guest` field of the command's definition gives the
+ * route and the arguments that guests may pass.
  *
- * 1. Check the request against the declared arguments. The server supplies the customer, and the
- *    validated contact details.
- * 2. Check that the order belongs to one of this browser's guests, and check the quotas of the
- *    guest's address.
+ * 1. Check the request's arguments. The server adds the customer ID and the validated contact
+ * details.
+ * 2. Check that the browser has the token of the order's owner, and check the quotas of its IP
+ * address.
  * 3. Run the command, update the quotas and respond.
  *
- * The transaction checks the order's owner again, because staff may transfer the order in between.
- * The check in step 2 is the only one if the leader runs an older version. */
+ * The leader checks the order's owner again when it runs the command, because staff may transfer
+ * the order in between. A leader of an older version does not, so step 2 is then the only check. */
 #include <stdio.h>
 #include <string.h>
 
@@ -92,7 +93,9 @@ static int read_members(struct shop_request *visit, struct span json, struct spa
     return rc;
 }
 
-/* Builds the command's JSON arguments in visit->body from the request body. */
+/* Builds the command's JSON arguments in x->shop->body. It copies the members of the request body
+ * `json`, and adds the validated contact details and the guest's customer ID if the command needs
+ * them. */
 static int read_body(struct http_exchange *x, struct span json, struct error *e)
 {
     struct shop_request *visit = x->shop;
@@ -151,8 +154,8 @@ static bool args_from_body(struct http_exchange *x)
                           span_make(visit->key, visit->key_len));
 }
 
-/* Builds x->args and visit->call from the request, and checks them against the command's `guest`
- * declaration. Returns false after responding with an error. */
+/* Parses a guest's request into x->args and x->shop->call, and checks that guests may call the
+ * command with these arguments. Returns false after responding with an error. */
 static bool parse_request(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -211,9 +214,9 @@ static void submit_command(struct http_exchange *x)
     }
 }
 
-/* Receives the order that a guest's command refers to. If the order belongs to one of this
- * browser's guest identities, runs the command as that guest. Anyone who has an order's URL can
- * view the order, but only its owner can change it. */
+/* Continues a guest's command after the order that it names has been read. If the browser has the
+ * guest token of the order's owner, runs the command as that owner. Anyone who has an order's URL
+ * can view the order, but only its owner can change it. */
 static void on_order_read(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -231,7 +234,8 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
         respond_error(x, 0, ERR_CONFLICT, "", "this is possible only while the order is held");
     } else {
         x->user.guest = owner->customer;
-        if (parse_request(x)) { /* Reading the order has replaced x->args. */
+        if (parse_request(x)) {
+            /* Parse the request again, because reading the order has overwritten x->args. */
             submit_command(x);
         }
     }

@@ -26,12 +26,14 @@ struct layout_cache {
 
 /* The data from which a layout is built. */
 struct layout_source {
-    struct span levels; /* The JSON that `arrange-chart` has stored, or empty. */
-    struct span chart;  /* The encoded chart. */
+    /* The JSON that says which sections are drawn side by side, as stored by the command
+     * `arrange-chart`. It may be empty. */
+    struct span levels;
+    struct span chart; /* The encoded chart. */
 };
 
-/* Returns the chart and the levels from which an event's layout is built. The spans point into the
- * store. */
+/* Returns the data from which an event's seat map layout is built: the encoded chart, and the
+ * arrangement of its sections ("levels"). The spans point into the store. */
 static struct layout_source source_of_event(const struct store *s, const struct event *event)
 {
     struct layout_source source = { SPAN_EMPTY, chart_encoded(event->chart) };
@@ -44,8 +46,8 @@ static struct layout_source source_of_event(const struct store *s, const struct 
     return source;
 }
 
-/* Returns the levels and the chart that were copied to w->in for a background job. The buffer holds
- * the levels, a zero byte, and then the chart. */
+/* Returns the input of a background job that builds a seat map layout. w->in holds the JSON for the
+ * arrangement of sections, a zero byte, and then the encoded chart. */
 static struct layout_source source_of_work(const struct http_work *w)
 {
     struct span in = buf_span(&w->in);
@@ -74,10 +76,10 @@ static void build_layout(struct http_work *w)
 static struct cached_layout *find_layout(struct http *h, uint64_t hash)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
-        struct cached_layout *one = &h->layouts->all[i];
-        if (one->compressed.len > 0 && one->hash == hash) {
-            one->used = ++h->layouts->uses;
-            return one;
+        struct cached_layout *layout = &h->layouts->all[i];
+        if (layout->compressed.len > 0 && layout->hash == hash) {
+            layout->used = ++h->layouts->uses;
+            return layout;
         }
     }
     return NULL;
@@ -186,8 +188,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Serves the layout. The `event` command runs first, so that a layout is as current as any other
- * read. */
+/* Serves an event's seat map layout. It first reads the event with the `event` command, so that the
+ * layout is as up to date as any other read. */
 void shop_layout(struct http_exchange *x)
 {
     arg_list_add(&x->args, span_of("event"));

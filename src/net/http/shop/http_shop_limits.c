@@ -10,7 +10,8 @@
 
 /* How long a waiting list entry counts toward the quota of holds. */
 #define WAITING_LIST_MS 3600000
-/* How long a provisional hold counts if its client disconnects before the response. */
+/* How long the seats of a request count toward the quotas if the client disconnects before the
+ * response. */
 #define HOLD_MS         600000
 #define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
 
@@ -20,6 +21,8 @@ static uint64_t now_ms(const struct http_exchange *x)
     return env->ops->mono_ms(env);
 }
 
+/* Adds the RateLimit headers for the guest's address. They cover the quotas from `from` to `to` in
+ * enum visitor_quota. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
     struct buf policy = BUF_INIT, left = BUF_INIT;
@@ -44,6 +47,8 @@ static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, c
     return false;
 }
 
+/* Returns true if the guest's address may use `count` more units of the quota. Otherwise responds
+ * with an error whose message starts with `what`. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what)
 {
     return allow_or_reject(
@@ -52,6 +57,8 @@ bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const 
         what);
 }
 
+/* Counts each `code` argument, such as a discount code, toward the number of codes that one address
+ * may try. Returns false after responding with an error if there are too many. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call)
 {
     unsigned wait = 0;
@@ -140,6 +147,8 @@ static void release_hold(struct http_exchange *x, const char *name)
     visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
 }
 
+/* Checks that the guest's address may book `seats` more seats. A command that does not book always
+ * passes. Returns false after responding with an error. */
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
 {
     return !x->shop->command->guest->books ||
@@ -158,22 +167,24 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
-    /* When the seats of a hold are replaced, only the additional seats count. */
-    unsigned had = visit->current_order.held ? visit->current_order.seats : 0;
-    unsigned more = visit->places > had ? visit->places - had : 0;
-    if (!shop_check_quota(x, QUOTA_HOLDS, had == 0, "too many active holds") ||
-        !shop_check_quota(x, QUOTA_SEATS, more, "too many seats would be held") ||
+    /* If the request changes the seats of an existing hold, only the additional seats count. */
+    unsigned held_before = visit->current_order.held ? visit->current_order.seats : 0;
+    unsigned additional = visit->places > held_before ? visit->places - held_before : 0;
+    if (!shop_check_quota(x, QUOTA_HOLDS, held_before == 0, "too many active holds") ||
+        !shop_check_quota(x, QUOTA_SEATS, additional, "too many seats would be held") ||
         !shop_check_booking_quota(x, visit->places)) {
         return false;
     }
     (void)snprintf(visit->hold, sizeof visit->hold, "%llu", (unsigned long long)++h->shop_holds);
-    visitors_set_hold(h->visitors, visit->address, span_of(visit->hold), more, now_ms(x) + HOLD_MS,
-                      now_ms(x));
+    visitors_set_hold(h->visitors, visit->address, span_of(visit->hold), additional,
+                      now_ms(x) + HOLD_MS, now_ms(x));
     return true;
 }
 
-/* Replaces the provisional count from shop_reserve_quota() with the command's result. `order` is
- * the resulting order or NULL, and `granted` is true if the command succeeded. */
+/* Updates the quotas of the guest's address after a command has finished. The seats that
+ * shop_reserve_quota() counted in advance are replaced by those of the resulting order or waiting
+ * list entry. `order` is NULL if the command returned no order, and `granted` is true if it
+ * succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
     struct shop_request *visit = x->shop;
@@ -186,11 +197,11 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     if (order != NULL) {
         count_order(x, order);
     } else if (granted && visit->command->guest->waiting_list) {
-        char line[24];
+        char entry_name[24];
         uint64_t hash =
             hash64_seed(visit->guest.customer, strlen(visit->guest.customer), visit->event_hash);
-        (void)snprintf(line, sizeof line, "line-%llx", (unsigned long long)hash);
-        visitors_set_hold(x->conn->server->visitors, visit->address, span_of(line), visit->places,
-                          now_ms(x) + WAITING_LIST_MS, now_ms(x));
+        (void)snprintf(entry_name, sizeof entry_name, "line-%llx", (unsigned long long)hash);
+        visitors_set_hold(x->conn->server->visitors, visit->address, span_of(entry_name),
+                          visit->places, now_ms(x) + WAITING_LIST_MS, now_ms(x));
     }
 }

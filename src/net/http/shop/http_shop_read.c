@@ -45,16 +45,18 @@ static const char *local_time_zone(char out[256])
 static void put_other_nodes(struct buf *b, struct http_exchange *x)
 {
     const struct http *h = x->conn->server;
-    const char *const *one = proxy_expected(h) || proxy_detected(x) ? NULL : h->o.others;
+    const char *const *address = proxy_expected(h) || proxy_detected(x) ? NULL : h->o.others;
     json_put_key(b, "nodes");
     buf_put_u8(b, '[');
-    for (; one != NULL && *one != NULL; one++) {
+    for (; address != NULL && *address != NULL; address++) {
         json_put_comma(b);
-        buf_printf(b, "\"http%s://%s\"", x->conn->peer.secure ? "s" : "", *one);
+        buf_printf(b, "\"http%s://%s\"", x->conn->peer.secure ? "s" : "", *address);
     }
     buf_put_u8(b, ']');
 }
 
+/* Responds with the settings that the shop page needs, such as the venue's name, languages and time
+ * zone, and the URLs of the other nodes. */
 void shop_settings(struct http_exchange *x)
 {
     static const char *const languages[] = { "en", "de", "fr", "es", NULL };
@@ -62,9 +64,9 @@ void shop_settings(struct http_exchange *x)
     const struct config_web *web = x->conn->server->o.web;
     web = web != NULL ? web : &defaults;
     const struct config_shop *shop = &web->shop;
-    const char *const *one = shop->languages != NULL && shop->languages[0] != NULL
-                                 ? (const char *const *)shop->languages
-                                 : languages;
+    const char *const *language = shop->languages != NULL && shop->languages[0] != NULL
+                                      ? (const char *const *)shop->languages
+                                      : languages;
     char zone[256];
     struct buf b = BUF_INIT;
     buf_put_u8(&b, '{');
@@ -74,9 +76,9 @@ void shop_settings(struct http_exchange *x)
     put_text(&b, "checkout", web->checkout, NULL);
     json_put_key(&b, "languages");
     buf_put_u8(&b, '[');
-    for (; *one != NULL; one++) {
+    for (; *language != NULL; language++) {
         json_put_comma(&b);
-        json_put_string(&b, span_of(*one));
+        json_put_string(&b, span_of(*language));
     }
     buf_put_u8(&b, ']');
     put_text(&b, "time_zone", shop->time_zone, local_time_zone(zone));
@@ -109,9 +111,9 @@ void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if guests may see a list element, which is the case if the `status` of the JSON
- * object `element` is one of `states`. A NULL `states` matches nothing. If `paged` is true, the
- * {"more": ...} element that ends a truncated list is visible too. */
+/* Returns true if guests may see the JSON object `element` of a list, because its `status` is one
+ * of `states`. If `states` is NULL, no status is visible. If `paged` is true, guests may also see
+ * the marker {"more": ...}, which ends a list that has further pages. */
 static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -120,14 +122,14 @@ static bool is_visible(struct span element, char *const *states, bool paged)
     json_scan_init(&s, element);
     enum json_token token = json_next(&s);
     while (token == JSON_OBJECT && json_next(&s) == JSON_KEY) {
-        bool status = span_is(s.text, "status");
+        bool is_status = span_is(s.text, "status");
         visible = paged && span_is(s.text, "more");
         const char *from = s.p;
         token = json_next(&s);
-        for (char *const *one = states; status && one != NULL && *one != NULL; one++) {
-            visible = visible || (token == JSON_STRING && span_is(s.text, *one));
+        for (char *const *state = states; is_status && state != NULL && *state != NULL; state++) {
+            visible = visible || (token == JSON_STRING && span_is(s.text, *state));
         }
-        if (visible || status || !json_skip(&s, token, from, &raw)) {
+        if (visible || is_status || !json_skip(&s, token, from, &raw)) {
             break;
         }
         token = JSON_OBJECT;
@@ -136,7 +138,8 @@ static bool is_visible(struct span element, char *const *states, bool paged)
     return visible;
 }
 
-/* Appends the elements of `list` that is_visible() accepts to the open JSON array in `out`. */
+/* Copies the elements of the JSON array `list` that guests may see to the unfinished JSON array in
+ * `out`. See is_visible() for `states` and `paged`. */
 static void put_visible(struct buf *out, struct span list, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -218,7 +221,7 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct span event = without_index(a);
-    /* Leave the object open, because `prices` is added later. */
+    /* Copy the event's JSON without its closing brace, because `prices` is added later. */
     buf_put(&visit->body, event.data, event.len - (event.len == a->json.len));
     visit->index = a->index;
     arg_list_clear(&x->args);
@@ -251,8 +254,8 @@ static void add_no_referrer(struct http_exchange *x)
     response_add_header(x, "Referrer-Policy", "no-referrer");
 }
 
-/* Sends an order to a guest. If the order belongs to one of this browser's guest identities, all
- * fields are sent. Otherwise only the public fields are sent. */
+/* Sends an order to a guest. If the browser has the guest token of the order's owner, all fields
+ * are sent. Otherwise only the public fields are sent. */
 static void on_order_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
@@ -265,7 +268,9 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
     const struct guest *owner =
         shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
     if (owner != NULL && owner != &x->shop->guest) {
-        shop_switch_guest(x, *owner); /* /shop/key must return the key of this order's owner. */
+        /* Make the owner the browser's current guest, so that /shop/key returns the key for this
+         * order's link. */
+        shop_switch_guest(x, *owner);
     }
     if (owner != NULL) {
         shown_order_put_own(&json, a->json);
@@ -278,8 +283,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Adds the orders of one of this browser's earlier guest identities to the response, and continues
- * with the next identity. */
+/* Adds the orders of a guest that this browser acted as earlier to the response, and continues with
+ * the next such guest. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -290,8 +295,8 @@ static void on_earlier_orders_result(struct http_exchange *x, const struct answe
     list_next_guest(x);
 }
 
-/* Requests the orders of the next guest identity that this browser used earlier. When no earlier
- * identity is left, requests the orders of the current guest. */
+/* Requests the next part of a browser's list of orders. A browser may have had several guest
+ * tokens, each with its own orders. The earlier tokens come first, and the current one last. */
 static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -306,8 +311,8 @@ static void list_next_guest(struct http_exchange *x)
     shop_submit(x, on_earlier_orders_result);
 }
 
-/* Lists the guest's orders. A request without a query gets the first page, which starts with the
- * orders of the browser's earlier guest identities. */
+/* Lists the guest's orders. A request without a query gets the first page, which also contains the
+ * orders placed under the browser's earlier guest tokens. */
 void shop_orders(struct http_exchange *x)
 {
     x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
@@ -347,7 +352,8 @@ void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_re
 
 /* ---- The guest's key ------------------------------------------------------------------------ */
 
-/* Responds with the guest's key as JSON, and sets the guest cookie if the request had none. */
+/* Responds with the guest's secret token as {"key": ...}, for the link with which a buyer opens an
+ * order on another device. Sets the guest cookie if the request had none. */
 void shop_get_key(struct http_exchange *x)
 {
     struct buf json = BUF_INIT;
@@ -365,8 +371,8 @@ static bool next_token_is(struct json_scan *s, enum json_token token)
     return json_next(s) == token;
 }
 
-/* Switches this browser to the guest identity whose key is in the request body, so that a buyer can
- * use a second device. */
+/* Makes this browser act as the guest whose key is in the request body, so that a buyer can use a
+ * second device. */
 void shop_set_key(struct http_exchange *x)
 {
     struct span body;

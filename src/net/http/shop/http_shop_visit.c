@@ -15,14 +15,16 @@
 
 /* ---- The guest ------------------------------------------------------------------------------ */
 
-/* Returns true if the shop is enabled. If the profile does not set `web.shop` (SHOP_UNSAID), the
- * shop is enabled only if the profile has no users. */
+/* Returns true if the shop is enabled. If the profile does not set `web.shop`, the shop is enabled
+ * only if the profile has no users. */
 bool shop_is_open(const struct http *h)
 {
     int state = h->o.web != NULL ? (int)h->o.web->shop.state : SHOP_UNSAID;
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
+/* Returns the cluster's secret for signing the keys in buyers' links, or an empty span if the
+ * cluster has none yet. */
 struct span shop_key_secret(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
@@ -43,6 +45,8 @@ static void put_cookie(struct http_exchange *x, const char *name, const char *va
     }
 }
 
+/* Sets the cookie with the guest's token. If the browser had other guest tokens before, also sets
+ * the cookie that lists them, separated by dots. */
 void shop_put_cookies(struct http_exchange *x)
 {
     const struct shop_request *visit = x->shop;
@@ -58,6 +62,8 @@ void shop_put_cookies(struct http_exchange *x)
     put_cookie(x, GUEST_COOKIE, visit->guest.token, false);
 }
 
+/* Returns the guest with this customer ID if the browser has that guest's token, either as its
+ * current token or as an earlier one. Returns NULL otherwise. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer)
 {
     const struct guest *g = &visit->guest;
@@ -70,8 +76,9 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
     return g;
 }
 
-/* Makes `g` the browser's current guest identity, moves the previous identity to the front of the
- * list of earlier ones, and sets the cookies. */
+/* Makes the browser act as the guest `g` from now on, by setting its cookies. The previous guest
+ * moves to the front of the list of earlier guests, so that the browser can still reach that
+ * guest's orders. */
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
     struct shop_request *visit = x->shop;
@@ -89,7 +96,7 @@ void shop_switch_guest(struct http_exchange *x, struct guest g)
 
 /* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
  * cookie. */
-static bool has_cookie(const struct http_exchange *x, struct guest *out)
+static bool read_guest_cookie(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
     for (size_t i = 0; (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
@@ -100,9 +107,11 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
-/* Sets the guest cookie when the shop page is served, so that two concurrent API requests do not
- * create two guests. Only the request for the page itself reveals whether the page is in another
- * site's frame. The partitioned cookie for a framed page is therefore renewed here. */
+/* Sets the guest cookie when the shop page itself is served. Otherwise the page's first two API
+ * requests could run concurrently and create two guests.
+ *
+ * If the page is in another site's frame, the cookie is always set again, as a partitioned cookie.
+ * This must happen here, because API requests do not reveal whether their page is in a frame. */
 void shop_set_page_cookie(struct http_exchange *x)
 {
     struct guest g;
@@ -111,7 +120,7 @@ void shop_set_page_cookie(struct http_exchange *x)
     if (!shop_is_open(x->conn->server)) {
         return;
     }
-    bool had_cookie = has_cookie(x, &g);
+    bool had_cookie = read_guest_cookie(x, &g);
     if (!had_cookie) {
         guest_new(x->conn->server->o.env, &g);
     }
@@ -152,7 +161,7 @@ bool shop_begin(struct http_exchange *x)
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return false;
     }
-    x->shop->had_cookie = has_cookie(x, &x->shop->guest);
+    x->shop->had_cookie = read_guest_cookie(x, &x->shop->guest);
     if (!x->shop->had_cookie) {
         guest_new(h->o.env, &x->shop->guest);
     }
@@ -187,6 +196,7 @@ void shop_free(struct http_exchange *x)
 
 /* ---- Running commands ------------------------------------------------------------------------ */
 
+/* Submits a guest's command with the access level that its definition grants to guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     x->user.access = x->shop->command->guest->access;
@@ -205,6 +215,8 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
     exchange_submit(x, on_result);
 }
 
+/* Returns true if guests may pass every parameter in the URL's query. Otherwise responds with an
+ * error. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
     struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
@@ -224,6 +236,9 @@ bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
     return true;
 }
 
+/* Builds a read command's arguments from the URL of a guest's request. If the command has a
+ * customer argument, it is set to the guest's own customer ID. Returns false after responding with
+ * an error. */
 bool shop_args_from_query(struct http_exchange *x)
 {
     const struct shop_request *visit = x->shop;
@@ -236,21 +251,23 @@ bool shop_args_from_query(struct http_exchange *x)
         if (!args_from_query(x, visit->command_name, &id, id.len > 0)) {
             return false;
         }
-        if (guest->customer != NULL) { /* Only `orders` has cursors. */
+        if (guest->customer != NULL) {
+            /* The request has a pagination cursor. Among the commands with a customer argument,
+             * only `orders` uses cursors, so its option name is hard-coded. */
             arg_list_add(&x->args, span_of("--customer"));
             arg_list_add(&x->args, span_of(x->user.guest));
         }
         return true;
     }
-    struct buf full = BUF_INIT;
+    struct buf full_query = BUF_INIT;
     struct error e = { 0 };
-    buf_printf(&full, "%s=%s&%.*s", guest->customer, x->user.guest, SPAN_ARG(query));
+    buf_printf(&full_query, "%s=%s&%.*s", guest->customer, x->user.guest, SPAN_ARG(query));
     arg_list_clear(&x->args);
     arg_list_add(&x->args, span_of(visit->command_name));
-    int rc = full.failed ? error_set(&e, ERR_NOMEM, "out of memory")
-                         : named_arguments_query(visit->command, &id, id.len > 0, buf_span(&full),
-                                                 &x->args, &e);
-    buf_free(&full);
+    int rc = full_query.failed ? error_set(&e, ERR_NOMEM, "out of memory")
+                               : named_arguments_query(visit->command, &id, id.len > 0,
+                                                       buf_span(&full_query), &x->args, &e);
+    buf_free(&full_query);
     if (rc != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
     }
