@@ -19,12 +19,15 @@
 #include "base/mem.h"
 #include "net/tls/certificate.h"
 
-#define SEED_BYTES   48 /* Longer than the key, so that all keys are about equally likely. */
+/* The seed is longer than the private key, so that reducing it modulo the curve's order makes all
+ * keys about equally likely. */
+#define SEED_BYTES   48
 #define POINT_BYTES  65
 #define SCRYPT_N     16384
 #define SCRYPT_BYTES (64ull << 20)
 
-/* Converts `bytes` to a number in the range 1 to order - 1. */
+/* Converts `bytes` to a valid elliptic curve scalar: a number from 1 to `order` - 1, where `order`
+ * is the order of the curve's group. */
 static bool to_scalar(const uint8_t *bytes, int len, const BIGNUM *order, BIGNUM *out, BN_CTX *ctx)
 {
     BIGNUM *modulus = BN_CTX_get(ctx);
@@ -146,6 +149,8 @@ static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
     return ok;
 }
 
+/* Derives the cluster's certificate authority from the cluster secret. The same secret always gives
+ * the same key and certificate. */
 int authority_new(struct span secret, struct authority **out, struct error *e)
 {
     static const uint8_t salt[] = "usher authority 1";

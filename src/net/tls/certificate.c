@@ -162,17 +162,20 @@ static void put_alt_names(struct buf *b, const char *const *names)
     buf_put_u8(b, 0);
 }
 
+/* Generates a key and a server certificate for the host names and IP addresses in `names`, signed
+ * by the cluster's certificate authority. */
 int certificate_issue(const struct authority *a, const char *const *names, int64_t now_s,
                       struct certificate *out, struct error *e)
 {
     uint8_t serial[16] = { 0 };
-    struct buf all = BUF_INIT;
+    struct buf alt_names = BUF_INIT;
     memset(out, 0, sizeof *out);
-    put_alt_names(&all, names);
+    put_alt_names(&alt_names, names);
     out->leaf = X509_new();
     out->key = EVP_EC_gen("P-256");
-    bool ok = !all.failed && out->leaf != NULL && out->key != NULL &&
+    bool ok = !alt_names.failed && out->leaf != NULL && out->key != NULL &&
               RAND_bytes(serial, sizeof serial) == 1;
+    /* Make the serial number positive, with a nonzero first byte. */
     serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40);
     /* The certificate is valid from one day ago, to tolerate clock skew. */
     ok = ok && certificate_set_subject(out->leaf, "Usher node", serial) &&
@@ -186,12 +189,12 @@ int certificate_issue(const struct authority *a, const char *const *names, int64
                                    "critical,digitalSignature") &&
          certificate_add_extension(out->leaf, a->certificate, NID_ext_key_usage, "serverAuth") &&
          certificate_add_extension(out->leaf, a->certificate, NID_subject_alt_name,
-                                   (char *)all.data) &&
+                                   (char *)alt_names.data) &&
          certificate_add_extension(out->leaf, a->certificate, NID_subject_key_identifier, "hash") &&
          certificate_add_extension(out->leaf, a->certificate, NID_authority_key_identifier,
                                    "keyid:always") &&
          X509_sign(out->leaf, a->key, EVP_sha256()) > 0;
-    buf_free(&all);
+    buf_free(&alt_names);
     out->expires_s = now_s + CERTIFICATE_DAYS * DAY_S;
     if (!ok) {
         certificate_free(out);

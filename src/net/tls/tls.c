@@ -18,7 +18,8 @@
 
 #define DAY_S        (24 * 3600)
 #define CHECK_MS     (3600 * 1000)
-#define TICKET_BYTES 80 /* Size of OpenSSL's session ticket key name and keys. */
+/* The size of OpenSSL's key material for session tickets: a key name and two keys. */
+#define TICKET_BYTES 80
 
 struct renewal {
     struct env_job job;

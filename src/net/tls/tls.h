@@ -69,7 +69,8 @@ void tls_reject(struct env_stream *s, const char *text);
 /* Closes all streams and stops the timers. Calls cb, possibly before returning, when no stream is
  * left. Do not accept connections afterwards. */
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg);
-/* Closes the oldest stream that no server has taken over yet. Returns false if there is none. */
+/* Closes the oldest connection that has not been passed to the HTTP or RESP server yet. Returns
+ * false if there is none. */
 bool tls_drop_oldest(struct tls *t);
 
 #endif

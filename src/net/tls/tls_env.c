@@ -27,7 +27,7 @@ static void undefer(struct env *env, struct env_defer *d)
     inner(env)->ops->undefer(inner(env), d);
 }
 
-/* Forwards the request to keep polling until `until_ns` to the underlying env. */
+/* Tells the underlying env to poll instead of sleeping until `until_ns`. */
 static void stay_awake(struct env *env, uint64_t until_ns)
 {
     inner(env)->ops->stay_awake(inner(env), until_ns);
@@ -80,8 +80,8 @@ struct connect_request {
     void *arg;
 };
 
-/* Wraps a new outgoing connection in a stream of this env, and passes it to the caller's
- * callback. */
+/* Wraps a new outgoing connection with tls_plain(), so that it can be used through tls_env()
+ * without encryption, and passes it to the caller's callback. */
 static void on_connected(void *arg, int status, struct env_stream *s)
 {
     struct connect_request d = *(struct connect_request *)arg;
@@ -98,6 +98,8 @@ static void connect_plain(struct env *env, const char *address, env_connect_cb c
     inner(env)->ops->connect(inner(env), address, on_connected, d);
 }
 
+/* Sets up the env (the interface to the operating system) that servers use with TLS. Its stream
+ * operations encrypt and decrypt, and the others are forwarded to the underlying env. */
 void tls_env_init(struct tls *t)
 {
     t->ops = *t->inner->ops;

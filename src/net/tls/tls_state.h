@@ -25,7 +25,8 @@ struct tls {
     SSL_CTX *context;
     BIO_METHOD *bio;
 
-    /* Streams that no server has taken over yet, in arrival order. */
+    /* The connections that have not been passed to the HTTP or RESP server yet, in arrival
+     * order. */
     DEQUE(struct tls_stream) opening;
     size_t waiting;
     struct tls_stream *streams; /* All streams. */
@@ -55,7 +56,8 @@ struct tls {
 void tls_env_init(struct tls *t);
 
 /* tls_stream.c */
-/* Returns false if out of memory. */
+/* Creates the timers and the OpenSSL BIO method that all TLS streams share. Returns false if out of
+ * memory. */
 bool tls_streams_init(struct tls *t);
 void tls_streams_free(struct tls *t);
 void tls_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);

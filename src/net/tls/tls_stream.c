@@ -59,7 +59,9 @@ struct tls_stream {
     struct env_defer deliver_buffered;
     struct span wire;
     struct buf unread, encrypted;
-    struct buf early;     /* Plaintext that was read before the stream had an owner. */
+    /* Plaintext that was decrypted for protocol detection, and is not delivered to the server
+     * yet. */
+    struct buf early;
     struct buf plaintext; /* Output that waits for encryption, starting at plaintext_at. */
     size_t plaintext_at;
     bool started, paused, ended, finishing, closing;
@@ -131,8 +133,8 @@ static void send_encrypted(struct tls_stream *s)
     }
 }
 
-/* Removes the stream from the handshake queue and from the list of streams that no server has taken
- * over yet. Called when a server takes the stream over, or when the stream is closed. */
+/* Removes the stream from the handshake queue and from the list of connections that are still being
+ * set up. Called when the HTTP or RESP server starts the stream, or when the stream is closed. */
 static void leave_waiting_lists(struct tls_stream *s)
 {
     struct tls *t = s->tls;
@@ -362,12 +364,13 @@ static void deliver_plaintext(struct tls_stream *s)
     }
     if (!s->closing) {
         send_encrypted(s);
-        encrypt_pending(s); /* A write may have been waiting for this input. */
+        /* OpenSSL may have refused a write until this input arrived, so retry it. */
+        encrypt_pending(s);
     }
 }
 
-/* Delivers input that arrived while the stream was paused, or before a server took the stream
- * over. */
+/* Delivers input that arrived while the stream was paused, or before the HTTP or RESP server had
+ * started the stream. */
 static void deliver_buffered(void *arg)
 {
     struct tls_stream *s = arg;
@@ -593,6 +596,8 @@ struct env_stream *tls_plain(struct tls *t, struct env_stream *inner)
     return (struct env_stream *)stream_new(t, inner);
 }
 
+/* Starts the server side of a TLS handshake on the stream `inner`. Afterwards, the callback `first`
+ * receives the first decrypted bytes, so that it can detect the protocol. */
 void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from, tls_first_cb first,
                 void *arg)
 {
@@ -625,6 +630,8 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     t->inner->ops->stream_start(inner, &inner_events, s);
 }
 
+/* Sends an error text to a TLS client whose protocol was just detected, and closes the sending
+ * side. Further input is discarded. */
 void tls_reject(struct env_stream *stream, const char *plaintext)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -637,6 +644,8 @@ void tls_reject(struct env_stream *stream, const char *plaintext)
     tls_stream_finish(stream);
 }
 
+/* Closes the oldest TLS connection that has not been passed to the HTTP or RESP server yet. Returns
+ * false if there is none. */
 bool tls_drop_oldest(struct tls *t)
 {
     if (t->opening.first != NULL) {
