@@ -130,6 +130,7 @@ static struct account *find_account(const struct access *a, struct span name)
     return found;
 }
 
+/* Gives a user a staff role, which then replaces the user's access level. */
 void access_set_staff_role(struct access *a, const char *name, int role)
 {
     struct account *account = find_account(a, span_of(name));
@@ -215,6 +216,8 @@ int access_add(struct access *a, const char *name, const char *password, int lev
 
 size_t access_count(const struct access *a) { return a != NULL ? a->count : 0; }
 
+/* Returns the user of a connection that has not logged in. It has admin access if no accounts
+ * exist, and public access otherwise. */
 struct policy_user access_anonymous(const struct access *a)
 {
     return (struct policy_user){
@@ -233,6 +236,8 @@ static struct policy_user user_of(const struct account *account)
     };
 }
 
+/* Checks a password without blocking, by comparing its HMAC with the account's cached one. Returns
+ * ACCESS_SLOW if only the PBKDF2 check in access_check_slow() can decide. */
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user)
 {
@@ -268,6 +273,7 @@ bool access_check_slow(const struct access *a, struct span name, struct span pas
         return false;
     }
     if (account == NULL) {
+        /* Hash anyway, so that an unknown user takes as long as a wrong password. */
         (void)pbkdf2(password, a->key, sizeof a->key, a->max_iterations, out);
         return false;
     }

@@ -73,6 +73,8 @@ static void on_pending_closed(uv_handle_t *h)
     listener_free_when_closed(l);
 }
 
+/* Ends protocol detection for a new connection. Once libuv has released the descriptor, the
+ * connection is passed to the server for `protocol`. With SNIFF_MORE, it is closed instead. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
 {
     struct listener *l = conn->l;
@@ -103,19 +105,22 @@ static void on_readable(uv_poll_t *h, int status, int events)
     }
     enum sniff protocol = sniff(bytes, (size_t)n, &need);
     if (conn->web && protocol != SNIFF_TLS) {
-        protocol = SNIFF_HTTP; /* The HTTP server reports malformed input itself. */
+        /* Treat all plaintext on the web port as HTTP. The HTTP server rejects it if it is
+         * malformed. */
+        protocol = SNIFF_HTTP;
     }
     if (protocol == SNIFF_MORE) {
-        int low = (int)need;
+        int min_bytes = (int)need;
         /* If the client has closed its side, no more bytes will arrive and polling would spin. */
         bool ended = (events & UV_DISCONNECT) != 0;
-        if (ended || setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) != 0) {
+        if (ended ||
+            setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &min_bytes, sizeof min_bytes) != 0) {
             listener_finish_detection(conn, SNIFF_RESP);
         }
         return;
     }
-    int low = 1;
-    (void)setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low);
+    int min_bytes = 1;
+    (void)setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &min_bytes, sizeof min_bytes);
     listener_finish_detection(conn, protocol);
 }
 
@@ -220,8 +225,9 @@ static void shed_connection(struct listener *l, int listening)
     }
 }
 
-/* Enables TCP keepalive, so that a vanished client is detected after two minutes instead of the
- * default two hours. Until then, the client occupies a connection and may keep a hold waiting. */
+/* Enables TCP keepalive, so that a client that has vanished is detected after two minutes instead
+ * of the default two hours. Until it is detected, the client's connection and its pending requests
+ * stay open. */
 static void enable_keepalive(int fd)
 {
     int on = 1, idle_s = 60, interval_s = 15, probes = 4;
@@ -337,9 +343,9 @@ static bool is_unsupported_family(int rc)
 static int resolve_host(const char *host, const char *port, struct addrinfo **list)
 {
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
-    const char *other = address_fallback(host);
+    const char *fallback = address_fallback(host);
     int rc = getaddrinfo(strcmp(host, "*") == 0 ? NULL : host, port, &hints, list);
-    return rc != 0 && other != NULL ? getaddrinfo(other, port, &hints, list) : rc;
+    return rc != 0 && fallback != NULL ? getaddrinfo(fallback, port, &hints, list) : rc;
 }
 
 /* Returns true if `host` is a name, other than localhost, that resolves only to loopback addresses.
@@ -367,8 +373,8 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
 {
     char host[ADDRESS_BYTES_MAX + 1], port[ADDRESS_PORT_BYTES];
     struct addrinfo *list = NULL;
-    size_t before = l->sockets_count;
-    int last = 0;
+    size_t sockets_before = l->sockets_count;
+    int last_error = 0;
     if (address_split(address, host, sizeof host, port) == 0) {
         return error_set(e, ERR_BADARG, "%s is not an address of the form host:port", address);
     }
@@ -377,20 +383,20 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
         return error_set(e, ERR_BADARG, "cannot listen on %s: %s", address, gai_strerror(rc));
     }
     if (!web && !l->o.loopback_only && resolves_only_to_loopback(host, list)) {
-        struct addrinfo *every = NULL;
+        struct addrinfo *all_addresses = NULL;
         log_info("%s resolves to a loopback address on this machine; listening on all addresses so "
                  "that other nodes can connect",
                  host);
-        if (resolve_host("*", port, &every) == 0) {
+        if (resolve_host("*", port, &all_addresses) == 0) {
             freeaddrinfo(list);
-            list = every;
+            list = all_addresses;
         }
     }
     rc = 0;
     for (struct addrinfo *ai = list; ai != NULL && l->sockets_count < SOCKETS_MAX && rc == 0;
          ai = ai->ai_next) {
         int error = bind_one(l, ai, web);
-        last = error != 0 ? error : last;
+        last_error = error != 0 ? error : last_error;
         rc = error != 0 && !is_unsupported_family(error) ? error : 0;
     }
     freeaddrinfo(list);
@@ -399,9 +405,9 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
         error_hint(e, "is this node already running? `ss -ltnp` shows which process uses the port");
         return e->code;
     }
-    if (rc != 0 || l->sockets_count == before) {
+    if (rc != 0 || l->sockets_count == sockets_before) {
         return error_set(e, ERR_BADARG, "cannot listen on %s: %s", address,
-                         strerror(rc != 0 ? rc : last));
+                         strerror(rc != 0 ? rc : last_error));
     }
     return 0;
 }
@@ -464,6 +470,8 @@ static void on_drained(void *arg)
     }
 }
 
+/* Makes the RESP and HTTP servers finish the requests that they have already read. Calls `cb` when
+ * neither has a connection left. */
 void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg)
 {
     l->drained = cb;

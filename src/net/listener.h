@@ -22,10 +22,14 @@ struct listener_options {
     struct env *env;         /* An env_uv that runs on `loop`. */
     const char *address;     /* For example "localhost:6000". */
     const char *web_address; /* For example "localhost:8000". NULL disables HTTP. */
-    const char *const *web_names, *const *web_origins; /* See `names`, `origins` in http_options. */
-    const char *const *peer_web_addresses;             /* See `others` in struct http_options. */
-    const struct config_web *web;                      /* See struct http_options. */
-    bool loopback_only; /* True if the profile has neither users nor a secret. */
+    /* The additional host names that the HTTP server accepts, and the origins that may call its API
+     * (see struct http_options). */
+    const char *const *web_names, *const *web_origins;
+    const char *const *peer_web_addresses; /* The HTTP addresses of the other nodes. */
+    const struct config_web *web;          /* See struct http_options. */
+    /* Rejects connections from other machines. It is set if the profile has neither users nor a
+     * secret. */
+    bool loopback_only;
     struct service *service;
     struct scripts *scripts;
     const struct metrics *metrics; /* The values that /metrics reports. May be NULL. */

@@ -102,28 +102,31 @@ static void reject_low_fds(const struct new_client *client)
 /* Rejects and closes a new connection because few file descriptors are left. */
 void listener_reject_low_fds(int fd) { reject_low_fds(&(struct new_client){ .fd = fd }); }
 
+/* Estimates the number of free file descriptors from the lowest unused descriptor number, which it
+ * finds by duplicating `fd`. Sets *reserved to the number of descriptors that clients may not
+ * use. */
 size_t listener_count_free_fds(int fd, size_t *reserved)
 {
     struct rlimit limit;
-    size_t all = SIZE_MAX;
-    int next = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    size_t fd_limit = SIZE_MAX;
+    int lowest_unused = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
-        all = (size_t)limit.rlim_cur;
+        fd_limit = (size_t)limit.rlim_cur;
     }
-    *reserved = all / 4 < DESCRIPTORS_KEPT ? all / 4 : DESCRIPTORS_KEPT;
-    if (next < 0) {
+    *reserved = fd_limit / 4 < DESCRIPTORS_KEPT ? fd_limit / 4 : DESCRIPTORS_KEPT;
+    if (lowest_unused < 0) {
         return 0;
     }
-    (void)close(next);
-    return all > (size_t)next ? all - (size_t)next : 0;
+    (void)close(lowest_unused);
+    return fd_limit > (size_t)lowest_unused ? fd_limit - (size_t)lowest_unused : 0;
 }
 
 /* Returns true if enough file descriptors are left for another client. To free a descriptor, it may
  * close the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
-    int any = client->tls != NULL ? l->spare_fd : client->fd;
-    size_t reserved = 0, free_fds = listener_count_free_fds(any, &reserved);
+    int open_fd = client->tls != NULL ? l->spare_fd : client->fd;
+    size_t reserved = 0, free_fds = listener_count_free_fds(open_fd, &reserved);
     if (free_fds + l->pending_count < reserved) {
         listener_warn_low_fds(l);
         return false;

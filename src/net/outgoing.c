@@ -19,8 +19,8 @@ struct outgoing {
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
-/* Adds a URL and its optional CA file to the allowlist. Error messages name the setting in the
- * profile by concatenating `key` and `name`. */
+/* Adds a URL and its optional CA file to the allowlist. An error message starts with the name of
+ * the setting, which is `key` followed by `name`, such as "webhooks." and "crm". */
 static int add_address(struct allowed_addresses *a, const char *url, const char *ca,
                        const char *key, const char *name, struct error *e)
 {
@@ -49,6 +49,8 @@ static int allow_addresses(const struct config_outgoing *c, struct allowed_addre
     return code;
 }
 
+/* Validates a profile's settings for outgoing requests: the URLs, the webhook secrets and the CA
+ * files. */
 int outgoing_check(const struct config_outgoing *config, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
@@ -72,7 +74,7 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
 
 /* Checks the request's URL against call->only, an additional allowlist that applies to this request
  * alone. Returns ERR_NOPERM if no address in that list allows the URL. */
-static int check_own_list(const struct http_call *call, struct error *e)
+static int check_request_allowlist(const struct http_call *call, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
     CURLU *url = NULL;
@@ -97,13 +99,13 @@ static int check_own_list(const struct http_call *call, struct error *e)
 static int send_request(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
 {
     struct outgoing *o = arg;
-    if (call->only != NULL && check_own_list(call, e) != 0) {
+    if (call->only != NULL && check_request_allowlist(call, e) != 0) {
         return e->code;
     }
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             /* Without a client, the allowlist is empty, so this lookup always
+                             /* There is no HTTP client if the allowlist is empty. This lookup then
                               * fails and sets the error. */
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
@@ -171,6 +173,7 @@ static const struct service_events events = { .committed = on_committed,
                                               .role = on_role,
                                               .restored = on_restored };
 
+/* Starts the webhooks for this cluster, if the profile has any. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e)
 {
     const struct webhooks_options wo = { .env = o->o.env,

@@ -34,11 +34,11 @@ static void free_parts(struct url_parts *p)
 void allowed_free(struct allowed_addresses *a)
 {
     while (a != NULL && a->first != NULL) {
-        struct allowed_address *one = a->first;
-        a->first = one->next;
-        free_parts(&one->parts);
-        mem_free(one->ca);
-        mem_free(one);
+        struct allowed_address *entry = a->first;
+        a->first = entry->next;
+        free_parts(&entry->parts);
+        mem_free(entry->ca);
+        mem_free(entry);
     }
     mem_free(a);
 }
@@ -46,9 +46,9 @@ void allowed_free(struct allowed_addresses *a)
 static bool has_part(CURLU *u, CURLUPart what)
 {
     char *text = NULL;
-    bool there = curl_url_get(u, what, &text, 0) == CURLUE_OK;
+    bool present = curl_url_get(u, what, &text, 0) == CURLUE_OK;
     curl_free(text);
-    return there;
+    return present;
 }
 
 /* Parses an http or https URL. Credentials are rejected because URLs appear in logs. IPv6 zone IDs
@@ -66,10 +66,10 @@ static int read_url(const char *url, CURLU **out, struct url_parts *p, struct er
     rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_HOST, &p->host, 0);
     rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_PORT, &p->port, CURLU_DEFAULT_PORT);
     rc = rc != CURLUE_OK ? rc : curl_url_get(u, CURLUPART_PATH, &p->path, 0);
-    bool known = rc == CURLUE_OK &&
+    bool valid = rc == CURLUE_OK &&
                  (strcmp(p->scheme, "https") == 0 || strcmp(p->scheme, "http") == 0) &&
                  !has_part(u, CURLUPART_ZONEID);
-    if (!known) {
+    if (!valid) {
         free_parts(p);
         curl_url_cleanup(u);
         (void)error_set(e, ERR_BADARG, "`%s` is not a valid HTTP URL%s%s", url,
@@ -84,19 +84,19 @@ static int read_url(const char *url, CURLU **out, struct url_parts *p, struct er
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e)
 {
     CURLU *u = NULL;
-    struct allowed_address *one = mem_zalloc(sizeof *one);
-    if (one == NULL) {
+    struct allowed_address *entry = mem_zalloc(sizeof *entry);
+    if (entry == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    int code = read_url(url, &u, &one->parts, e);
+    int code = read_url(url, &u, &entry->parts, e);
     if (code != 0) {
-        mem_free(one);
+        mem_free(entry);
         return code;
     }
     curl_url_cleanup(u);
-    one->ca = ca != NULL ? mem_strndup(ca, strlen(ca)) : NULL;
-    one->next = a->first;
-    a->first = one;
+    entry->ca = ca != NULL ? mem_strndup(ca, strlen(ca)) : NULL;
+    entry->next = a->first;
+    a->first = entry;
     return 0;
 }
 
@@ -109,6 +109,8 @@ static bool covers(const struct url_parts *rule, const struct url_parts *p)
            (strcmp(rule->path, "/") == 0 || strcmp(rule->path, p->path) == 0);
 }
 
+/* Parses a URL and checks that the allowlist permits it. On success, *out is the parsed URL and *ca
+ * is the CA file for that address, or NULL. */
 int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out, const char **ca,
                  struct error *e)
 {
@@ -117,18 +119,18 @@ int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out
     if (code != 0) {
         return code;
     }
-    const struct allowed_address *one = a->first;
-    while (one != NULL && !covers(&one->parts, &p)) {
-        one = one->next;
+    const struct allowed_address *entry = a->first;
+    while (entry != NULL && !covers(&entry->parts, &p)) {
+        entry = entry->next;
     }
-    if (one == NULL) {
-        bool usual = strcmp(p.port, strcmp(p.scheme, "https") == 0 ? "443" : "80") == 0;
+    if (entry == NULL) {
+        bool default_port = strcmp(p.port, strcmp(p.scheme, "https") == 0 ? "443" : "80") == 0;
         code = error_set(e, ERR_NOPERM, "the profile does not allow %s://%s%s%s", p.scheme, p.host,
-                         usual ? "" : ":", usual ? "" : p.port);
+                         default_port ? "" : ":", default_port ? "" : p.port);
         error_hint(e, "add it to `outgoing` in config.lua, then restart the node");
         curl_url_cleanup(*out);
     } else {
-        *ca = one->ca;
+        *ca = entry->ca;
     }
     free_parts(&p);
     return code;

@@ -24,8 +24,8 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
     return t->too_big || t->body.failed ? 0 : len;
 }
 
-/* Stores "Name: value\r\n" as "name: value\n". A status line clears the stored headers, because
- * those belonged to an interim (1xx) response. */
+/* Receives one response header line from libcurl, and stores it with its name in lower case. A
+ * status line clears the stored headers, because those belonged to an interim (1xx) response. */
 static size_t on_header(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
@@ -77,9 +77,9 @@ static bool is_token(struct span s)
 /* Validates a header. Only libcurl may set the headers that control framing and routing. */
 static int check_header(const char *text, struct error *e)
 {
-    static const char *const ours[] = { "host",       "content-length", "transfer-encoding",
-                                        "connection", "upgrade",        "expect",
-                                        NULL };
+    static const char *const reserved[] = { "host",       "content-length", "transfer-encoding",
+                                            "connection", "upgrade",        "expect",
+                                            NULL };
     const char *colon = strchr(text, ':');
     struct span name = { text, colon != NULL ? (size_t)(colon - text) : 0 };
     if (!is_token(name) || text[strcspn(text, "\r\n")] != 0) {
@@ -88,9 +88,9 @@ static int check_header(const char *text, struct error *e)
                          "`%.*s` is not a valid header, or its value has a line break",
                          (int)strcspn(text, ":"), text);
     }
-    for (const char *const *one = ours; *one != NULL; one++) {
-        if (text_ieq(name, span_of(*one))) {
-            return error_set(e, ERR_BADARG, "the header %s is set automatically", *one);
+    for (const char *const *header = reserved; *header != NULL; header++) {
+        if (text_ieq(name, span_of(*header))) {
+            return error_set(e, ERR_BADARG, "the header %s is set automatically", *header);
         }
     }
     return 0;
@@ -110,16 +110,16 @@ static int add_header(struct http_transfer *t, const char *text, struct error *e
  * rewritten as "Name;", because libcurl would omit "Name:". */
 static int add_given_header(struct http_transfer *t, const char *text, struct error *e)
 {
-    size_t name = strcspn(text, ":");
+    size_t name_len = strcspn(text, ":");
     int code = check_header(text, e);
-    if (code != 0 || text[name + 1 + strspn(text + name + 1, " \t")] != 0) {
+    if (code != 0 || text[name_len + 1 + strspn(text + name_len + 1, " \t")] != 0) {
         return code != 0 ? code : add_header(t, text, e);
     }
-    char *copy = mem_strndup(text, name + 1);
+    char *copy = mem_strndup(text, name_len + 1);
     if (copy == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    copy[name] = ';';
+    copy[name_len] = ';';
     code = add_header(t, copy, e);
     mem_free(copy);
     return code;
@@ -131,13 +131,14 @@ static int add_headers(struct http_transfer *t, const struct http_call *call, st
 {
     /* An empty Expect header saves the round trip for 100 Continue. */
     int code = add_header(t, "Expect:", e);
-    bool typed = false;
+    bool has_content_type = false;
     for (const char *const *h = call->headers; code == 0 && h != NULL && *h != NULL; h++) {
-        typed = typed || text_ieq(span_make(*h, strcspn(*h, ":")), span_of("content-type"));
+        has_content_type =
+            has_content_type || text_ieq(span_make(*h, strcspn(*h, ":")), span_of("content-type"));
         code = add_given_header(t, *h, e);
     }
     /* An empty Content-Type header suppresses libcurl's default. */
-    return code != 0 || typed ? code : add_header(t, "Content-Type:", e);
+    return code != 0 || has_content_type ? code : add_header(t, "Content-Type:", e);
 }
 
 /* Sets the trusted CAs. The system's CAs are loaded on demand from their directory, because parsing
@@ -303,6 +304,9 @@ static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
                               (status == 204 || length == (curl_off_t)t->body.len));
 }
 
+/* Fills `out` with the response of a finished transfer, or with its error. The error is
+ * ERR_UNREACHABLE if nothing was sent, ERR_UNKNOWN if the host may have acted on the request, or
+ * ERR_TOOBIG. */
 void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *out, struct error *e)
 {
     long status = 0;

@@ -1,9 +1,9 @@
-/* Sends each message with libcurl on a thread of its own. libcurl's SMTP code blocks while it waits
+/* Sends each e-mail with libcurl on a separate thread. libcurl's SMTP code blocks while it waits
  * for the relay to accept a message, even in the multi interface, so it cannot run on the event
  * loop.
  *
- * While a thread runs, the event loop touches only the atomic fields and the sockets of its
- * submission. */
+ * While a thread runs, the event loop touches only the atomic fields and the sockets in that
+ * thread's struct mail_submission. */
 #include "net/outgoing/mail_client.h"
 
 #include <curl/curl.h>
@@ -112,7 +112,8 @@ static void run_submission(void *arg)
 {
     struct mail_submission *m = arg;
     m->result = curl_easy_perform(m->easy);
-    stop_receiving(m); /* curl_easy_cleanup() sends QUIT, and need not wait for the reply. */
+    /* Stop receiving first, so that curl_easy_cleanup() does not wait for the reply to its QUIT. */
+    stop_receiving(m);
     curl_easy_cleanup(m->easy);
     m->easy = NULL;
     atomic_store(&m->finished, true);
@@ -146,19 +147,19 @@ static void free_submission(struct mail_submission *m)
  * itself is not the cause. */
 static void describe_failure(const struct mail_submission *m, struct error *e)
 {
-    bool login = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
+    bool login_failed = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
     bool replied = m->reason[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
     int code = ERR_UNREACHABLE;
     if (atomic_load(&m->aborted)) {
         code = ERR_CANCELED;
-    } else if (replied && m->reason[0] == '5' && !login) {
+    } else if (replied && m->reason[0] == '5' && !login_failed) {
         code = ERR_DENIED;
     } else if (!replied && m->sent_bytes == m->message.len) {
         code = ERR_UNKNOWN;
     }
     (void)error_set(e, code, "the mail relay %s: %s", m->client->config->relay,
                     replied ? m->reason : curl_easy_strerror(m->result));
-    if (login) {
+    if (login_failed) {
         error_hint(e, "check mail.user and mail.password in config.lua");
     } else if (m->result == CURLE_USE_SSL_FAILED) {
         error_hint(
@@ -223,8 +224,8 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, m);
     (void)curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT,
-                           1L); /* Do not wait for the resolver on abort. */
+    /* Do not wait for a pending name lookup when the transfer is aborted. */
+    (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)MAIL_TIMEOUT_MS);
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
 }
