@@ -101,7 +101,9 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     switch (role) {
     case ROLE_EVENT:
         d->event = store_event(s, v->text);
-        return d->event != NULL && d->event->open; /* A closed event may be a hidden draft. */
+        /* Leave closed events to the Lua command, because the user may not be allowed to see
+         * them. */
+        return d->event != NULL && d->event->open;
     case ROLE_CUSTOMER: d->order.customer = v->text; return true;
     case ROLE_SEATS: return add_seat(s, d, v);
     case ROLE_TTL:

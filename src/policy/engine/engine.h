@@ -47,7 +47,8 @@ struct policy_engine {
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
-    bool has_again_function;                        /* The command defines an `again` function. */
+    /* The command defines `again`, which rebuilds the response to a repeated request. */
+    bool has_again_function;
     struct direct_command direct_book, direct_hold; /* Reset whenever the definitions change. */
     char expiring[ID_BYTES_MAX];                    /* ID of the order being expired. */
     size_t expiring_len;
@@ -111,8 +112,8 @@ void waiting_serve(struct policy *p);
 /* Selects an unfinished round (a pass over one waiting list), rotating among the events. Returns
  * false if there is none. */
 bool waiting_find_round(struct policy *p, const struct store *s);
-/* Continues the round that waiting_find_round() selected, or drops it if it cannot make
- * progress. */
+/* Continues serving the waiting list that waiting_find_round() selected. If that makes no progress,
+ * it deletes the saved position in the list. */
 void waiting_continue_round(struct policy *p);
 
 /* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */

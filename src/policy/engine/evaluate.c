@@ -135,7 +135,8 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         rc = engine_run(p, evaluate_entry, budget_for(p, call), &e);
     }
     diagnostics_end(p);
-    if (rc != 0) { /* V1 */
+    /* Even if the Lua run was aborted, the caller gets a response (V1). */
+    if (rc != 0) {
         out->error = e;
         out->code = rc;
         error_prefix(&out->error, "command %s", call->def->name);
@@ -152,7 +153,8 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     } else {
         out->index = vm_response_index(p);
     }
-    if ((out->code != 0 || p->dry_run) && p->wrote) { /* V2 */
+    /* Undo the effects of a failed call or a dry run (V2). */
+    if ((out->code != 0 || p->dry_run) && p->wrote) {
         store_tx_undo_to(s, mark);
         p->wrote = false;
     }
@@ -230,8 +232,9 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     struct error e;
     error_clear(&e);
     bool rebuilt = false;
-    /* If the result names exactly one order, that order is the response and `again` is
-     * not called. For a longer list of orders, the result stores only the first two. */
+    /* If the stored result names exactly one order, that order is the response. Otherwise the
+     * command's `again` function, if it has one, rebuilds the response, because a stored result
+     * holds at most two order IDs. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
         rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;

@@ -17,7 +17,8 @@ struct line_trace {
     struct policy *p;
     bool builtins;
     uint64_t stop, steps;
-    /* If `searching` is set, the last step before the search for alternative seats began. */
+    /* If `searching` is set, the number of the last step before the engine began to search for
+     * alternative seats. That step decided the request. */
     uint64_t decided;
     bool searching;
     bool entered;     /* A Lua function has been called, and its first line comes next. */
@@ -144,7 +145,7 @@ static unsigned file_number(struct line_trace *t, const char *file)
     return number;
 }
 
-/* Returns the number of visible frames on the stack. */
+/* Returns the number of stack frames that the debugger shows. */
 static unsigned visible_depth(const struct line_trace *t, lua_State *L)
 {
     unsigned depth = 0;

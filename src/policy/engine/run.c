@@ -122,6 +122,7 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
     error_clear(&e);
     size_t mark = store_tx_mark(p->store);
     uint32_t freed = p->freed.count;
+    /* Save the name of a plugin that failed earlier, and restore it if this hook succeeds. */
     char earlier[sizeof p->plugins.failed];
     (void)policy_failed_plugin(p, earlier);
     engine->hook_turn = turn;
@@ -157,8 +158,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    /* Only a new request clears the name of the plugin that failed. Background work, such as
-     * expiry, reads that name only after several calls. */
+    /* p->plugins.failed names the plugin that caused the latest error. Clear it only for a client
+     * request, because background work such as expiry makes several calls before it reads the
+     * name. */
     if (call != NULL) {
         p->plugins.failed[0] = 0;
     }

@@ -23,7 +23,8 @@
 #include "policy/objects/object.h"
 #include "policy/tx/tx.h"
 
-/* The key "wait::EVENT" stores the position of a round that spans several transactions. */
+/* The key "wait::EVENT" stores how far the event's waiting list has been served, if serving it
+ * takes several transactions. */
 #define ROUND_PREFIX "wait::"
 
 /* Sets the bool that `arg` points to, and stops the key scan. */
@@ -93,7 +94,7 @@ void waiting_serve(struct policy *p)
     tx_invalidate_user(p);
     size_t mark = store_tx_mark(p->store);
     if (engine_run(p, serve_entry, engine_of(p)->budget, &e) != 0) {
-        store_tx_undo_to(p->store, mark); /* W2 */
+        store_tx_undo_to(p->store, mark); /* The request keeps its own effects (W2). */
         save_error(p, &e);
     }
 }
@@ -116,8 +117,8 @@ static bool save_round_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Selects the next partly served waiting list after the one that was continued last, so that a long
- * list cannot starve the others. Returns false if there is none. */
+/* Selects a partly served waiting list to continue. The lists are selected round-robin, so that a
+ * long list cannot starve the others. Returns false if no list is partly served. */
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
@@ -174,7 +175,9 @@ void waiting_continue_round(struct policy *p)
     if (e.code != 0) {
         save_error(p, &e);
     }
-    /* Drop the round (W3). If the event reopens, it starts a new one. */
+    /* The event is closed or serving made no progress, so delete the saved position in its waiting
+     * list. Otherwise it would be retried forever (W3). If the event reopens, serving starts again
+     * at the top of the list. */
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };
     (void)store_do(p->store, &f, &e);

@@ -112,6 +112,8 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
                         struct span answers)
 {
     (void)vm_store(L);
+    /* The userdata's user values are the ticket type (1), the custom data (2) and the checkout
+     * answers (3). Allocate only as many as are needed. */
     int values = type.len > 0;
     if (data.len > 0) {
         values = 2;
@@ -138,7 +140,8 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
     }
 }
 
-/* Orders are not interned, because a booking creates only one order object. */
+/* Pushes a new Lua object for an order. Unlike seats and events, order objects are not cached for
+ * reuse, because a booking usually needs only one. */
 void object_push_order(lua_State *L, struct span id)
 {
     (void)vm_store(L);

@@ -14,7 +14,7 @@
 #include "policy/vm/vm.h"
 
 struct object {
-    uint64_t epoch; /* Epoch of the call that created the object. */
+    uint64_t epoch; /* Identifies the call that created the object. */
     uint8_t kind;   /* An enum object_kind. */
     uint8_t id_len;
     uint32_t event;  /* The event's number. */

@@ -4,12 +4,13 @@
 
 #include "policy/objects/object.h"
 
-/* Creates the metatables of all kinds except `tx`, which tx_open() creates. [-0, +0] */
+/* Creates the metatables of all kinds of object except `tx`, which tx_open() creates. [-0, +0] */
 void object_classes_open(lua_State *L);
 
-/* Creates the metatable for one kind, popping the value to use as its __index. [-1, +0] */
+/* Creates the metatable for one kind of object, popping the value to use as its __index.
+ * [-1, +0] */
 void object_class_open(lua_State *L, enum object_kind kind);
-/* Pushes a table that maps the field names of all kinds to their numbers. [-0, +1] */
+/* Pushes a table that maps the field names of all kinds of object to their numbers. [-0, +1] */
 void object_push_field_numbers(lua_State *L);
 /* Adds the NULL-terminated list of methods to the table on top. [-0, +0] */
 void object_add_methods(lua_State *L, const luaL_Reg *methods);
@@ -17,8 +18,8 @@ void object_add_methods(lua_State *L, const luaL_Reg *methods);
  * returns. */
 int object_no_field(lua_State *L, int kind, int key);
 
-/* All kinds share one list of field names. Reading an area's field from a seat therefore gives nil,
- * while a misspelled name raises an error. */
+/* All kinds of object (seats, areas, orders and so on) share one list of field names. Reading a
+ * field that only another kind has gives nil, while a misspelled name raises an error. */
 /* clang-format would indent each line further than the previous one. */
 /* clang-format off */
 #define FIELD_MAP(X) \
@@ -39,8 +40,8 @@ enum field {
 #undef X
 };
 
-/* The field getters of each kind. Each pushes the value and returns true, or returns false if the
- * field is nil. `field` is an enum field. */
+/* The field getters for each kind of Lua object. Each pushes the value and returns true, or returns
+ * false if the field is nil. `field` is an enum field. */
 bool event_field(lua_State *L, const struct object *o, int field);
 bool row_field(lua_State *L, const struct object *o, int field);
 bool seat_field(lua_State *L, const struct object *o, int field);

@@ -118,7 +118,8 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool area = (o->number & PLACE_AREA) != 0;
-    /* This copy represents the underlying seat or area. It needs no trailing ID. */
+    /* Make a temporary object for the place's seat or area. Copying the struct omits the flexible
+     * member `id`, which seats and areas do not use. */
     struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {

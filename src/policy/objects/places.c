@@ -569,6 +569,7 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
     for (uint32_t k = 0; k < other->count; k++) {
         left[k] = other->place[k].count;
     }
+    /* First subtract places with the same ticket type, and then those with any type. */
     for (int typed = 1; typed >= 0; typed--) {
         for (uint32_t i = 0; i < out->count; i++) {
             subtract_matches(out, i, other, left, typed != 0);

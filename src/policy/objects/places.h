@@ -57,7 +57,9 @@ struct place_list {
     uint32_t n;
     bool ascending; /* The places are in strictly ascending order, so there are no duplicates. */
     uint64_t last;  /* The event and number of the last place, as one sort key. */
-    bool script;    /* The labels came from a script, so a missing event is a script error. */
+    /* The seat labels came from Lua code, so a label without an event is a bug in that code and not
+     * a bad request. */
+    bool script;
 };
 /* Appends to `list` the places that the seat argument `word` denotes. Its label is looked up in the
  * event `ev` or, if `ev` is NULL, in the order `o`. `plain` means that `word` is a bare label,

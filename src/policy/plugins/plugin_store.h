@@ -16,7 +16,8 @@
 #define PLUGIN_RECORD_PREFIX  "\1plugin/"       /* Followed by NAME. */
 #define PLUGIN_FILES_PREFIX   "\1plugin-files/" /* Followed by NAME/REVISION/PART. */
 #define PLUGIN_DATA_PREFIX    "\1plugin-data/"  /* Followed by NAME/KEY: the plugin's own data. */
-#define PLUGIN_USAGE_PREFIX   "\1plugin-usage/" /* Followed by NAME: the size of that data. */
+/* Followed by NAME: the size of the plugin's data. */
+#define PLUGIN_USAGE_PREFIX   "\1plugin-usage/"
 
 /* Returns a number that changes whenever a plugin is installed, changed or removed, or 0 if there
  * has never been one. It is a hash, so compare it only for equality. */

@@ -89,13 +89,11 @@ static int push_member(lua_State *L, int table, const char *name)
 }
 
 /* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
- * rejection. [-0, +0]
- *
- * If the policy names seats in its hint, the fields are parsed from that text. Otherwise they hold
- * the seats that the engine found, provided that the policy has not replaced the engine's hint. The
- * engine stores its suggestion in the rejection's member `offered`. That table has the seats in
- * `free_nearby` or `possible`, the whole hint in `hint`, and the policy's part of the hint in
- * `own_hint`. */
+ * rejection. If the policy's hint names seats, the fields are parsed from that text. Otherwise they
+ * list the seats that the engine found, unless the policy has replaced the engine's hint. The
+ * engine passes its suggestion in the rejection's member `offered`, a table with the seats
+ * (`free_nearby` or `possible`), the whole hint (`hint`) and the part of the hint that the policy
+ * wrote (`own_hint`). [-0, +0] */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;

@@ -189,7 +189,8 @@ void response_put(lua_State *L, int index)
     }
     bool table = lua_type(L, index) == LUA_TTABLE;
     bool has_index = table && has_own_index(L, index, log_index);
-    /* The codes go before the index, which must be the last member. */
+    /* The lists of applied and ignored discount codes must precede "index", which is always the
+     * last member of the response. */
     bool add_codes = has_code_effects(p) && (o != NULL || table);
     if (lua_isnil(L, index)) {
         buf_put(&out->json, "{}", 2);

@@ -27,18 +27,19 @@ int response_put_error(lua_State *L);
 
 /* ---- The dry-run trace of each rule's result (dry_run_trace.c) ------------------------------- */
 
-/* Starts an empty trace. This is a lua_CFunction. [-0, +0] */
+/* Starts an empty list for the results of the rules in a dry run. This is a lua_CFunction.
+ * [-0, +0] */
 int trace_begin(lua_State *L);
 /* Appends the members "dry_run" and "rules" to an open JSON object. [-0, +0] */
 void trace_put(lua_State *L, struct buf *out);
-/* Formats the trace as one line, such as "dry run: one ok, two no", truncated to `cap` bytes.
- * Returns its length, or 0 if no rule was evaluated. [-0, +0] */
+/* Formats the results of the rules in a dry run as one line, such as "dry run: RULE1 ok, RULE2 no",
+ * truncated to `cap` bytes. Returns its length, or 0 if no rule was evaluated. [-0, +0] */
 size_t trace_text(lua_State *L, char *out, size_t cap);
 
 /* ---- The `seats` command (response_seats.c) -------------------------------------------------- */
 
-/* The value of an OBJECT_JSON's `number` field if its text has the current log index as its last
- * member. */
+/* Stored in the `number` field of an OBJECT_JSON to indicate that its JSON text ends with the
+ * member "index", the current log index. */
 #define JSON_ENDS_WITH_INDEX 1
 
 /* tx:seats_view(event[, full[, own]]) returns the state of all seats as preformatted JSON. `full`

@@ -27,7 +27,8 @@
 #define PUT_LITERAL(to, text)    ((uint8_t *)memcpy(to, text, sizeof(text) - 1) + sizeof(text) - 1)
 /* Worst-case size of a string in JSON, where one byte can become six (\u00xx). */
 #define ESCAPED_BYTES_MAX(bytes) (6 * (bytes))
-/* Space for the keys, quotes and numbers of one part. The longest needs about 160 bytes. */
+/* The buffer space to reserve for the keys, quotes and numbers of one part of an order's JSON, such
+ * as a seat or a price line. The longest part needs about 160 bytes. */
 #define PART_BYTES_MAX           256
 
 /* Makes space for `more` bytes after the write position `to`. Returns the new write position, or
@@ -38,8 +39,8 @@ static uint8_t *grow_buffer(struct buf *b, uint8_t *to, size_t more)
     return buf_reserve(b, more) ? b->data + b->len : NULL;
 }
 
-/* Returns a write position with space for `more` bytes: `to`, or its equivalent after the buffer
- * has grown. Returns NULL if memory runs out. */
+/* Ensures that `more` bytes fit after the write position `to` in `b`. Returns the write position,
+ * which moves if the buffer had to grow, or NULL if memory runs out. */
 static inline uint8_t *reserve_space(struct buf *b, uint8_t *to, size_t more)
 {
     return (size_t)(b->data + b->cap - to) >= more ? to : grow_buffer(b, to, more);
@@ -162,7 +163,8 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const st
 }
 
 /* Writes the order's price lines at `to`, and returns the position after them, or NULL if memory
- * runs out. Each comma fits in the space that was reserved for the preceding part. */
+ * runs out. The commas between lines need no extra space, because each line reserves more than it
+ * uses. */
 static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     struct order_lines lines;

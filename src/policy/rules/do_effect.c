@@ -56,6 +56,7 @@ void freed_record_effect(struct policy *p, const struct effect *f)
     }
 }
 
+/* Returns whether `o` is not NULL and has this ID. */
 static bool is_order(const struct order *o, struct span id)
 {
     return o != NULL && span_eq(order_id(o), id);
@@ -197,6 +198,7 @@ void do_effect(lua_State *L, const struct effect *f)
     if (p->read_only) {
         luaL_error(L, "this command is read-only and cannot change anything");
     }
+    /* These kinds of effect change an existing order. */
     if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {
         reject_if_being_paid(L, f, f->id);
         reject_if_being_paid(L, f, f->id2);

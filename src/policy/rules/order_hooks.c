@@ -172,8 +172,9 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
         push_removed_places(L, order, removed);
         list = lua_gettop(L);
     }
-    /* Every hook but the last gets a copy of the list, because it may modify the list. */
+    /* Turn 0 is the policy, and is skipped if none of its rulesets has the hook. */
     for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {
+        /* Every hook but the last gets a copy of the list, because it may modify the list. */
         if (list != 0 && turn < last) {
             push_copy(L, list);
         }

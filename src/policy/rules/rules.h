@@ -8,7 +8,8 @@
 
 /* ---- Asks (ask.c) ---------------------------------------------------------------------------- */
 
-/* An ask is the description of a request that rules, price functions and scores receive. */
+/* Describes a request to the policy's rules, price functions and score functions, which receive it
+ * as the table `ask`. */
 
 struct ask {
     enum verb verb;
@@ -42,7 +43,8 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
 /* Stores references to the functions of engine/rule_runner.lua, whose table is on top. [-0, +0] */
 void rules_open(lua_State *L);
 
-/* Forgets the costs of the rules. Call it at the start of each run. */
+/* Resets the instruction counts of the rules. Call it each time the engine starts running Lua
+ * code. */
 static inline void rules_reset_costs(struct policy *p)
 {
     p->rule_state.costs.count = 0;
@@ -113,8 +115,8 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
  * the previous customer of a transferred order), or 0. For the release and cancel hooks, this
  * function ignores `other` and passes the order that has the remaining places. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
-/* Like hooks_run(), but runs only the policy's hook if `turn` is 0, or else only that of the nth
- * plugin that has the hook. [-0, +0] */
+/* Like hooks_run(), but runs the hook of only one participant. A `turn` of 0 selects the policy,
+ * and n selects the nth plugin that has the hook. [-0, +0] */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
 /* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone and its
  * error is ignored. `order` must be a positive stack index. */
@@ -133,10 +135,10 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
  * Orders without one skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Makes limited-use codes available again after an order has lost places, if the policy counts
- * their uses (lua/engine/code_uses.lua). The order's hook normally does this. Call this function
- * only before a hook whose failure does not undo the change to the order, because the codes would
- * otherwise stay in use. [-0, +0] */
+/* Makes limited-use discount and presale codes available again after an order has lost places
+ * (lua/engine/code_uses.lua). This normally happens inside the order's hook. If a hook's failure
+ * does not undo the change to the order, call this function before that hook, so that the codes are
+ * freed even if it fails. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from` without running the split hook. If the
  * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order
@@ -156,7 +158,8 @@ void do_effect(lua_State *L, const struct effect *f);
 /* Records the events at which the effect will release seats. Call it before applying the effect,
  * because afterwards a moved order no longer shows its old seats. */
 void freed_record_effect(struct policy *p, const struct effect *f);
-/* Records all events of the order as having released seats. */
+/* Records that seats were released at each of the order's events, so that their waiting lists are
+ * served. */
 void freed_record_order(struct policy *p, const struct order *o);
 
 #endif

@@ -36,7 +36,8 @@ static struct buf push_buffer(lua_State *L, size_t capacity)
     return (struct buf){ .data = lua_newuserdatauv(L, capacity, 0), .cap = capacity };
 }
 
-/* Stores the identities and scans of all tickets in the order. [-0, +0] */
+/* Stores each ticket's identity (its issuing order and serial number) and check-in record in the
+ * order `id`. [-0, +0] */
 static void save_tickets(lua_State *L, struct span id, const struct tickets *all)
 {
     size_t capacity = ROW_BYTES_MAX;
@@ -123,9 +124,9 @@ static bool put_scanned_last(struct tickets *all)
     return moved;
 }
 
-/* Prepares a booked order for the effect `f`. It stores the tickets' identities, so that their
- * codes stay valid when the places change. It also deletes the order's index keys (see
- * set_holder_keys()), which the caller creates again afterwards. [-0, +0] */
+/* Prepares a booked order for the effect `f`. It stores each ticket's issuing order and serial
+ * number, so that their codes stay valid when the places change. It also deletes the order's index
+ * keys (see set_holder_keys()), which the caller creates again afterwards. [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);

@@ -94,7 +94,8 @@ static void read_seats(struct search *s, int64_t category)
                 status[p->number] = SEAT_FREE;
             }
         }
-        /* Avoid a branch here, because it would be unpredictable. */
+        /* Use a bit mask instead of an `if`, because the CPU cannot predict which seats are
+         * free. */
         for (uint32_t i = 0; i < n; i++) {
             const uint8_t mask = status[i] == SEAT_FREE ? UINT8_MAX : 0;
             s->seat[i] &= mask;

@@ -27,16 +27,17 @@ struct search {
     bool use_accessible;      /* This pass includes wheelchair and companion seats. */
     bool accessible_seen;     /* A wheelchair or companion seat was skipped. */
     bool split;               /* The party may be split into groups. */
-    bool single_seen;         /* Some block would have left a single seat. */
+    bool single_seen;         /* Some block would have left an isolated free seat. */
     int ask; /* Stack index of the table that describes the request to the `seat` rules. */
     /* Stack indexes of the score function and of the list of {score, block bytes}, or 0 if there is
      * no function. */
     int score, scored;
     struct span customer;
-    uint64_t until_ms;           /* The hold's expiry time, or 0 for a booking. */
-    enum verb verb;              /* VERB_TAKE or VERB_RESEAT. */
-    int order_index;             /* Stack index of the order being reseated, or 0. */
-    const struct span *types;    /* The party's `count` ticket types, or NULL if unknown. */
+    uint64_t until_ms; /* The hold's expiry time, or 0 for a booking. */
+    enum verb verb;    /* VERB_TAKE or VERB_RESEAT. */
+    int order_index;   /* Stack index of the order being reseated, or 0. */
+    /* The ticket type of each of the `count` people, or NULL if unknown. */
+    const struct span *types;
     const struct places *leaves; /* The places that the order releases, or NULL. */
     const struct places *before; /* The order's current places, or NULL if there is no order. */
     const struct places *kept_places; /* The places that the order keeps, or NULL. */
@@ -50,8 +51,10 @@ struct search {
     int seat_rejections;     /* Stack index of {rule name = number of seats rejected}. */
     int denial;              /* Stack index of the first block's rejection. */
     unsigned rejected;       /* Number of blocks rejected. */
-    struct best_order order; /* The ranking. BEST_FRONT scans row by row and needs no heap. */
-    struct best_block *heap; /* The blocks of the current tier, for the other rankings. */
+    struct best_order order; /* The order in which blocks of seats are tried. */
+    /* The candidate blocks of the current search stage, best first. It is not used for BEST_FRONT,
+     * which scans row by row. */
+    struct best_block *heap;
 };
 
 /* Returns the request description (struct ask) that the rules would receive if tx:take or tx:reseat
@@ -68,8 +71,9 @@ bool best_try(struct search *s);
 bool best_finish_tier(struct search *s, bool ended);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);
-/* Searches the tiers in order, and returns true if a block was found or the limit was reached.
- * `orphans` is -1 to avoid single seats if possible, 0 to forbid them, or 1 to ignore them. */
+/* Runs the stages of the seat search in order (see best.c), and returns true if a block was found
+ * or the limit on tries was reached. `orphans` is -1 to avoid leaving isolated free seats if
+ * possible, 0 to forbid that, or 1 to allow it. */
 bool best_search(struct search *s, int orphans);
 
 #endif

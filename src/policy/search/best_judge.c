@@ -25,7 +25,8 @@ static struct places *push_places(const struct search *s)
     return p;
 }
 
-/* Returns the places that the order keeps, followed by `block`. [-0, +1 or 0] */
+/* Returns the places that an order would have after a move: those that it keeps, followed by the
+ * candidate seats in `block`. [-0, +1 or 0] */
 static struct places *add_kept_places(const struct search *s, struct places *block)
 {
     uint32_t kept = s->kept_places != NULL ? s->kept_places->count : 0;
@@ -244,7 +245,7 @@ bool best_finish_tier(struct search *s, bool ended)
         lua_pop(L, 1);
     }
     lua_settop(L, top);
-    lua_newtable(L); /* Start an empty list for the next tier. */
+    lua_newtable(L); /* Start an empty list for the next search stage. */
     lua_replace(L, s->scored);
     return s->found || ended;
 }

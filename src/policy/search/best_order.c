@@ -21,6 +21,8 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
             at = start - row->first + i;
         }
     }
+    /* Pack three sort keys into one integer: the total distance from the middle, the position of
+     * the most central seat, and the inverted start position. */
     uint64_t right = 0xffff - ((start - row->first) & 0xffff);
     return (sum < 0xffffffff ? sum : 0xffffffff) << 32 | (uint64_t)(at & 0xffff) << 16 | right;
 }
@@ -63,6 +65,7 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     switch (o->by) {
     case BEST_BACK: out->key = -(double)r; break;
     case BEST_FOCAL: out->key = focal_key(o, c, r, start, n); break;
+    /* Sort by the number of seats left over in the run, and then by row. */
     case BEST_TIGHT: out->key = (double)(run_len - n) * (1 << 20) + r; break;
     default: out->key = r; break;
     }

@@ -87,11 +87,13 @@ static bool is_open(const void *arg, uint32_t seat)
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
 }
 
-/* Selects blocks by the single free seats that they leave. SINGLES_ANYWHERE requires a block to
- * leave a single seat, and SINGLES_EITHER accepts every block. */
+/* Filters blocks of seats by whether, and where, taking them would leave an isolated free seat.
+ * SINGLES_ANYWHERE selects the blocks that leave one in any position, and SINGLES_EITHER selects
+ * every block. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
-/* Returns whether the block [a, b) matches the tier's filter for single seats. */
+/* Returns whether the isolated free seats that the block of seats [a, b) would leave, if any, are
+ * of the kind that `singles` selects. */
 static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a, uint32_t b,
                        enum singles singles)
 {
@@ -143,8 +145,8 @@ static bool try_block_at(struct search *s, uint32_t first)
     return best_try(s);
 }
 
-/* Collects all blocks of the tier in the whole chart and tries them in the order of s->order.
- * Returns true if the search is over. */
+/* Collects all blocks of adjacent seats in the chart that pass the filter `singles`, and tries them
+ * in the order of s->order. Returns true if the search is over. */
 static bool try_ordered_blocks(struct search *s, enum singles singles)
 {
     size_t n = 0;
@@ -248,7 +250,7 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, tidy);
             if (r == first && seated == 0) {
-                break; /* Starting at the next row finds the same seats or better ones. */
+                break; /* This row seats nobody, so let the outer loop start at the next row. */
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -272,9 +274,9 @@ static bool try_all_parts(struct search *s, int orphans)
     return false;
 }
 
-/* Tries the blocks that leave a single free seat, and returns true if the search is over. Rules may
- * allow a single seat only at an aisle or the end of a row, so those blocks come first. Otherwise
- * rejected blocks could use up the limit on tries. */
+/* Tries the blocks that would leave an isolated free seat, and returns true if the search is over.
+ * Blocks that leave it at an aisle or the end of a row come first, because the rules may allow only
+ * those, and rejected blocks count toward the limit on tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {

@@ -18,7 +18,8 @@ static inline bool has_aisle_after(const struct chart *c, uint32_t left)
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
-/* Classifies a free seat by whether, and where, it is single. */
+/* Returns whether a free seat has no free neighbor and, if so, whether it is at an aisle or row end
+ * or between two unavailable seats. */
 static inline enum single classify_single(const struct chart *c, const struct chart_row *row,
                                           uint32_t seat, seat_is_open_cb open, const void *arg)
 {
@@ -35,7 +36,8 @@ static inline enum single single_unless(bool has_company)
     return has_company ? SINGLE_NOT : SINGLE_INSIDE;
 }
 
-/* Returns the worst kind of single seat that taking the block [a, b) would leave on either side. */
+/* Returns whether taking the seats [a, b) would leave an isolated free seat on either side, and
+ * where. An isolated seat between two others takes precedence over one at an aisle or row end. */
 static inline enum single single_left_by_block(const struct chart *c, const struct chart_row *row,
                                                uint32_t a, uint32_t b, seat_is_open_cb open,
                                                const void *arg)

@@ -30,7 +30,7 @@ struct near {
         wheelchairs; /* The wheelchair spaces that a block must have, or 0 for any number. */
     lua_Integer results_max;
     bool any, far, one_section;
-    enum single worst;               /* The worst kind of single seat that a block may leave. */
+    enum single worst;               /* Limits where a block may leave an isolated free seat. */
     uint8_t special;                 /* The wheelchair and companion flags that a seat may have. */
     uint32_t first[NEAR_BLOCKS_MAX]; /* The first seat of each block found. */
     uint32_t found;
@@ -140,8 +140,8 @@ static enum single check_singles(lua_State *L)
     return SINGLE_AT_END;
 }
 
-/* Reads the options at `index`, where a plain number means `most`. May push values that keep
- * n->leaves alive. */
+/* Reads the options of tx:near at stack index `index`. A number instead of a table sets the maximum
+ * number of results. May push values that keep n->leaves alive. */
 static void read_options(lua_State *L, int index, struct near *n)
 {
     static const char *const names[] = { "most", "singles",     "section", "far",
@@ -183,8 +183,8 @@ struct near_areas {
     uint32_t same_count, other_count;
 };
 
-/* Adds a standing area to the results for the same or another category, if it has space for the
- * party. */
+/* Adds a standing area to the results if it has space for the party. Areas of the requested
+ * category are collected separately from the others. */
 static void consider_area(struct near_areas *n, uint32_t number)
 {
     struct chart_area area = chart_area(n->ev->chart, number);

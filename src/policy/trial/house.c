@@ -660,7 +660,8 @@ static int push_read_bundle(lua_State *L, int (*read)(const char *, struct buf *
     const char *path = luaL_checkstring(L, 1);
     struct error e;
     error_clear(&e);
-    /* This userdata only owns the buffer, so that it is freed even after an error. */
+    /* This store_box holds no store. It is used only for its buffer, which its __gc frees even
+     * after an error. */
     struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);

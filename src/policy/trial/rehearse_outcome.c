@@ -91,8 +91,8 @@ static void update_order_totals(struct outcome_reader *o, const struct effect *f
     }
 }
 
-/* Updates an order's running price for a release or split, without adding the difference to the
- * request's outcome. The outcome thus includes only price changes that a hook makes afterwards. */
+/* Tracks an order's price through a release or split, but does not count that price change in the
+ * request's outcome. If a hook changes the price afterwards, only the hook's change is counted. */
 static void apply_release(struct outcome_reader *o, const struct effect *f)
 {
     struct order_totals *b = totals_of(o, f->id);

@@ -147,6 +147,7 @@ void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint6
     }
 }
 
+/* Appends a JSON member with a number of requests and their total seats and money. */
 static void put_tally(struct buf *b, const char *key, const struct tally *t)
 {
     json_put_key(b, key);

@@ -14,7 +14,7 @@
 
 struct outcome {
     int code;
-    uint64_t places_hash; /* A hash of the places involved, excluding order IDs. */
+    uint64_t places_hash; /* A hash of the request's seats and standing places. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
     char rule[RULE_BYTES];
@@ -25,7 +25,9 @@ struct outcome {
 struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    bool counted; /* The outcome includes the whole order, not only what was added. */
+    /* The order's whole price and all its seats have been added to the request's outcome, not only
+     * their increase. */
+    bool counted;
 };
 
 /* Working memory for outcome_add(). Zero it, set `s`, and free it with outcome_reader_free(). */

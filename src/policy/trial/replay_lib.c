@@ -18,7 +18,7 @@
 #define TRACE_TYPE  "usher.replay.trace"
 
 struct request_replay {
-    struct state_copy copy; /* Zeroed if the requests are only listed. */
+    struct state_copy copy; /* The replayed state. It is zeroed if the requests are only listed. */
     struct request_log *log;
     struct recorded_request request; /* The current request. */
     struct outcome_reader reader;

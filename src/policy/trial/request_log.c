@@ -23,9 +23,10 @@ struct request_log {
     struct span effects; /* The effects of the last request, until they are applied. */
     /* The recorded rejections, as an array of struct rejection_record in log order. */
     struct buf rejections;
-    size_t next_rejection;        /* The position in `rejections` of the next one to return. */
-    uint64_t rejection_index;     /* The log index of the last rejection that was returned. */
-    uint32_t rejections_at_index; /* How many returned rejections had that index. */
+    size_t next_rejection;    /* The position in `rejections` of the next one to return. */
+    uint64_t rejection_index; /* The log index of the last rejection that was returned. */
+    /* How many of the rejections returned so far have the log index `rejection_index`. */
+    uint32_t rejections_at_index;
     struct buf scratch;
 };
 

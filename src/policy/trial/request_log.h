@@ -14,7 +14,7 @@ struct recorded_request {
     /* True if the request is a transaction of log entry `index`, and false if it is a rejection
      * from a file. */
     bool logged;
-    /* The request's position, from 1, among those with the same `index` and `logged`. */
+    /* Numbers the requests that have the same values of `index` and `logged`, starting at 1. */
     uint32_t number;
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
@@ -44,9 +44,10 @@ struct request_log;
 struct request_log *request_log_open(const struct request_log_options *o);
 /* Moves to the next request and returns true. The caller may evaluate it, but must undo its
  * effects. Returns false at the end, or with ERR_CORRUPT in `e` if the log does not match the
- * state. In both cases no group is open. */
+ * state. When it returns false, the store has no open transaction group. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e);
-/* Cancels any open group and frees the iterator, which may be NULL. */
+/* Undoes the store's open transaction group, if there is one, and frees the iterator, which may be
+ * NULL. */
 void request_log_close(struct request_log *log);
 
 #define RECORDED_ARGUMENTS_MAX 4096

@@ -43,7 +43,7 @@ struct description {
     int from, to;
 };
 
-/* Ends a group of seats by writing their old and new status. */
+/* Appends the old and new status of the seats that were just listed, such as "booked -> free". */
 static void put_statuses(const struct description *d)
 {
     if (d->from >= 0) {
@@ -63,7 +63,7 @@ static void put_change(void *arg, const struct change *change)
     uint32_t number = change->number & ~PLACE_AREA;
     bool area = number != change->number;
     if (number >= (area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The command also gave the event another chart. */
+        return; /* The command replaced the event's chart, which no longer has this place. */
     }
     if (d->from != change->from || d->to != change->to) {
         put_statuses(d);

@@ -19,6 +19,7 @@ struct chart_box {
     struct buf encoded;
 };
 
+/* The __gc metamethod of the userdata that owns a chart builder. */
 static int box_gc(lua_State *L)
 {
     struct chart_box *box = lua_touserdata(L, 1);

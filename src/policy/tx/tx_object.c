@@ -121,9 +121,9 @@ void tx_open(lua_State *L, const luaL_Reg *more)
                                       search_methods,
                                       more };
     struct policy *p = vm_of(L);
-    /* Every command looks up methods, so __index is a table of the methods, which Lua searches
-     * without a function call. Fields are looked up through that table's own __index function. It
-     * does not receive the tx object, but does not need it, because there is only one. */
+    /* Method lookups are frequent, so the __index of `tx` is a plain table of the methods, which
+     * Lua searches without a function call. Any other key falls through to that table's own __index
+     * function, tx_index(), which returns the fields of `tx`. */
     lua_newtable(L);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         object_add_methods(L, lists[i]);

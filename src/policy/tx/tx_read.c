@@ -378,7 +378,8 @@ static int tx_raw(lua_State *L)
     struct error e;
     error_clear(&e);
     if (text.len == 0) {
-        text = span_of("null"); /* Attributes or metadata that were never set are empty. */
+        /* Unset attributes or metadata are an empty string, which is not valid JSON. */
+        text = span_of("null");
     }
     if (lua_json_check(text, &e) != 0) {
         return vm_reject(L, &e);

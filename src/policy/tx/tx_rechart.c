@@ -46,6 +46,7 @@ static uint64_t printed_key(const struct chart *c, uint32_t seat)
     return hash64_seed(label.data + at, label.len - at, key);
 }
 
+/* Orders seats by the hash of their section, row and number, for qsort(). */
 static int compare_printed(const void *a, const void *b)
 {
     uint64_t x = ((const struct printed *)a)->key, y = ((const struct printed *)b)->key;

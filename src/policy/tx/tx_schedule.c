@@ -27,6 +27,8 @@ struct schedule_query {
     bool backwards;
 };
 
+/* Returns an event's number, start time and end time. The times are INT64_MAX if they are
+ * unknown. */
 static struct schedule_entry entry_of(const struct event *ev)
 {
     struct event_time time;

@@ -47,7 +47,8 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
     return slot;
 }
 
-/* Adds the instructions since the previous count to the line that was running then. */
+/* The sandbox's periodic hook for profiling. It attributes the instructions executed since its
+ * previous call to the source line that was running at that call. */
 static void on_count(lua_State *L, void *arg)
 {
     struct line_profile *profile = arg;

@@ -36,7 +36,7 @@ struct object_cache {
      * remain. */
     int table;
     size_t count;
-    uint64_t epoch; /* Epoch of the call that last used the cache. */
+    uint64_t epoch; /* Identifies the call that last used the cache. */
 };
 
 /* The rules that have used the most instructions in the current run. They are reported when the
@@ -90,7 +90,9 @@ struct freed_events {
 /* The cached `tx.user` table, which src/policy/tx builds once per call. */
 struct user_table {
     int ref;
-    uint64_t epoch; /* Epoch of the call it was built for, or 0 to force a rebuild. */
+    /* The call for which the table was built (see `epoch` in struct policy), or 0 to force a
+     * rebuild. */
+    uint64_t epoch;
 };
 
 /* Order IDs that policy_look_ahead() has generated in advance. */
@@ -101,8 +103,9 @@ struct pregenerated_ids {
 
 /* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
-    /* `sequence` is the next number for a job ID in the log entry `index`. `enqueued` counts the
-     * jobs added by the call that `epoch` identifies. */
+    /* `sequence` is the number for the next job ID in the log entry with the index `index`.
+     * `enqueued` is the number of jobs that the current call has added, and `epoch` identifies that
+     * call. */
     uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
@@ -110,7 +113,7 @@ struct job_counters {
 /* The most recent split of an order for which the `split` hook was skipped. Releasing only some
  * seats of a hold starts with a split that skips the hook. */
 struct unhooked_split {
-    uint64_t epoch; /* Epoch of the call that made the split. */
+    uint64_t epoch; /* Identifies the call that made the split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
     size_t from_len, to_len;
 };
@@ -118,14 +121,16 @@ struct unhooked_split {
 /* Selects the discount and presale codes that tx:codes currently omits. */
 enum hidden_codes {
     HIDE_NO_CODES,
-    HIDE_LISTED_CODES,  /* Those in the table `hidden`, even if they are stored with the order. */
-    HIDE_REQUEST_CODES, /* The request's codes, unless they are also stored with the order. */
+    /* The codes in the table `hidden`, even if they are stored with the order. */
+    HIDE_LISTED_CODES,
+    /* The discount and presale codes of the request, unless the order already has them. */
+    HIDE_REQUEST_CODES,
 };
 
 /* Tracks which of the request's codes had an effect (tx/orders/code_effects.c). The addresses of
  * `applied` and `hidden` are the registry keys of two tables {code = true}. */
 struct code_effects {
-    uint64_t epoch; /* Epoch of the call that `applied` belongs to. */
+    uint64_t epoch; /* Identifies the call that `applied` belongs to. */
     char applied, hidden;
     enum hidden_codes hiding;
 };
@@ -167,8 +172,10 @@ struct policy {
     bool read_only;                     /* The command must not have effects. */
     bool dry_run;                       /* The command's effects will be undone. */
     bool wrote;                         /* The command has had effects. */
-    bool with_codes;    /* Set by tx:with_codes() while acting for a waiting customer. */
-    int64_t waiting_ms; /* If `with_codes`, the time at which the wait began, or -1. */
+    /* The command is acting for a customer on a waiting list (set by tx:with_codes()). */
+    bool with_codes;
+    /* While `with_codes` is set, the time at which the customer joined the waiting list, or -1. */
+    int64_t waiting_ms;
     struct freed_events freed;
     struct diagnostics diagnostics;
 };

@@ -48,7 +48,8 @@ static int tx_plugin_inspect(lua_State *L)
         }
         vm_rejectf(L, ERR_BADARG, "the plugin does not load: %s", sandbox_tostring(L, -1, NULL));
     }
-    (void)lua_gc(L, LUA_GCCOLLECT); /* The definition is still on the stack. */
+    /* The plugin's definition is on the stack, so it survives this collection. */
+    (void)lua_gc(L, LUA_GCCOLLECT);
     size_t kept = sb->memory_bytes > before ? sb->memory_bytes - before : 0;
     if (kept > PLUGIN_LOADED_BYTES_MAX) {
         vm_rejectf(L, ERR_BADARG, "the loaded plugin uses %zu MiB, but the limit is %u MiB",

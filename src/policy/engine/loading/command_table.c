@@ -12,6 +12,8 @@
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
+    /* A request for usher:NAME calls the built-in command even if the policy or a plugin overrides
+     * it. */
     bool builtin = p->call != NULL && p->call->shadowed && name == p->call->def->name;
     if (p->active.any_command && !builtin) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);

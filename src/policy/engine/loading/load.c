@@ -311,8 +311,8 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
 
 /* ---- The bundle format ----------------------------------------------------------------------- */
 
-/* Serializes bundles. Each file is stored as its name and its text, both prefixed by a varint
- * length. */
+/* A bundle is the serialized list of a policy's files. Each file is stored as its name and its
+ * text, both prefixed by a varint length. */
 
 void policy_bundle_begin(struct buf *out) { buf_clear(out); }
 

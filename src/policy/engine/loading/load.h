@@ -34,11 +34,11 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Lets a copy of a built-in command inherit the original's `guest` declaration (what shop guests
- * may do with the command). `copy` is the stack index of the copy, and `originals` is that of a
- * table of commands by name. Does nothing if the copy has its own declaration. Only commands that
- * were first released without a declaration pass it on, because stored policies may contain copies
- * of those. [-0, +0] */
+/* Gives a policy's copy of a built-in command the original's `guest` declaration, which says what
+ * shop guests may do with the command. `copy` is the stack index of the copy, and `originals` is
+ * that of a table of commands by name. Does nothing if the copy has its own declaration. This
+ * applies only to commands that were first released without a declaration, because stored policies
+ * may contain copies from that release. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
 int builtins_where(lua_State *L);
@@ -59,7 +59,8 @@ void plugins_load_defs(lua_State *L, struct load_defs *out);
 
 /* Sets the global `require` that compiled-in files use. [-0, +0] */
 void modules_open(lua_State *L);
-/* Pushes a new `require` for compiled-in modules, which has its own instances of them. [-0, +1] */
+/* Pushes a new `require` function for compiled-in modules. It has its own cache, so it loads a
+ * separate instance of each module. [-0, +1] */
 void modules_push_require(lua_State *L);
 /* Calls the global `require` and pushes the module. [-0, +1] */
 void modules_require(lua_State *L, const char *name);

@@ -346,7 +346,9 @@ void plugins_load_defs(lua_State *L, struct load_defs *out)
     for (size_t i = first; i < out->count; i++) {
         lua_getfield(L, -1, out->def[i]->name);
         lua_getfield(L, -1, "run");
-        (void)lua_getupvalue(L, -1, 2); /* The guard's `tx`. */
+        /* `run` is wrapped by call_guarded(), whose upvalue 2 is the plugin's `tx`. That object
+         * holds the plugin's name. */
+        (void)lua_getupvalue(L, -1, 2);
         const struct object *tx = lua_touserdata(L, -1);
         out->def[i]->plugin = mem_strndup(tx->id, tx->id_len);
         if (out->def[i]->plugin == NULL) {

@@ -45,6 +45,8 @@ static int64_t included_rate(const struct charges *c, uint32_t i)
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX])
 {
+    /* `base` is the price of the places plus the charges so far. `percent_base` is the amount that
+     * the current percentage applies to. */
     int64_t sum = 0, base = 0, percent_base = 0;
     for (uint32_t i = 0; i < c->count; i++) {
         const struct charge *one = &c->list[i];

@@ -46,9 +46,10 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Prevents an order that was split off from paying a per-order charge a second time. `found` has
- * the newly computed charges, and `own` has the order's stored ones. Each fixed per-order charge in
- * `found` that `own` marks as `split_off` gets that mark and a price of 0. */
+/* Prevents an order that was split off from paying a per-order charge, such as a booking fee, a
+ * second time. `found` has the newly computed charges, and `own` has those stored in the order. If
+ * a stored charge is marked `split_off`, the fixed per-order charge with the same text in `found`
+ * is marked too, and its price is set to 0. */
 void charges_keep_split_off(struct charges *found, const struct charges *own);
 /* Updates an order's charges `own` after its seats have changed. `previous` and `after` are the
  * charges that the policy computes for the old and the new seats, and only their difference is

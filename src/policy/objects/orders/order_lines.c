@@ -6,9 +6,9 @@
 
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
-    /* A webhook may pass in a copy of the order from the time of its cancellation. The names are
-     * stored later, when the event is removed, so read them from the newest version of the
-     * order. */
+    /* `o` may be an old copy, which a webhook made when the order was cancelled. The event and seat
+     * names are stored in the order only later, when the event is removed, so read them from the
+     * order's current version. */
     const struct order *newest = store_order(s, order_id(o));
     if (newest != NULL && newest->places_count == o->places_count) {
         o = newest;

@@ -11,19 +11,22 @@ struct order_line {
     /* The event's ID and, for tickets, the category. They are empty if they are unknown. */
     struct span event_id, category;
     int64_t each, total;
-    struct span text; /* The description of a charge or adjustment, whose `event` may be 0. */
-    int64_t included; /* The amount of an included charge, whose `total` is 0. */
-    bool kept;        /* The line is not refundable. */
+    /* The description of a charge or manual adjustment. For such a line, `event` may be 0. */
+    struct span text;
+    /* The amount of a charge that is already part of the price, such as VAT. The `total` of such a
+     * line is 0. */
+    int64_t included;
+    bool kept; /* The line is not refundable. */
 };
 struct order_lines {
     uint32_t count;
     struct charges charges; /* Storage for the `text` of the charge lines. */
     struct order_line line[ORDER_LINES_MAX];
 };
-/* Computes an order's lines. Places are grouped by event, category, ticket type and unit price, in
- * order of appearance. Groups beyond PLACE_LINES_MAX are merged into the last line, whose `each`
- * becomes 0. The charges follow. If tx:amend has changed the price, a final line holds the
- * difference, so the lines always add up to the price. */
+/* Breaks an order's price down into lines, as on a receipt. Places are grouped by event, category,
+ * ticket type and unit price, in order of appearance. Groups beyond PLACE_LINES_MAX are merged into
+ * the last line, whose unit price `each` becomes 0. The charges follow. If tx:amend has changed the
+ * price, a final line holds the difference, so the lines always add up to the price. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);

@@ -13,21 +13,25 @@
 #include "base/ticket_cipher.h"
 #include "policy/vm/vm.h"
 
-/* The prefix of the keys that record which order holds another order's tickets. The rest of such a
- * key is the ID of the issuing order and the ID of the holding order, without a separator. */
+/* After a split, an order can hold tickets that another order issued. Each such pair of orders is
+ * recorded under a key that consists of this prefix, the ID of the issuing order and the ID of the
+ * holding order, without separators. */
 #define TICKET_HOLDER_PREFIX POLICY_INTERNAL_PREFIX "ticket-holder:"
 
 struct ticket {
     struct ticket_id id;
     struct place place; /* The seat or standing area of the order that the ticket is for. */
-    int64_t scanned_ms; /* When its code was accepted at the door, or 0. */
-    struct span door;   /* The door of that scan. It points into the order. */
+    int64_t scanned_ms; /* When the ticket was accepted at the door, or 0. */
+    /* The name of the door at which the ticket was scanned. It points into the order. */
+    struct span door;
 };
 
 struct tickets {
     int64_t last_serial; /* The highest serial number that the order has issued. */
-    bool stored;         /* Every ticket's identity is stored in the order. */
-    bool id_admits;      /* The order's ID is accepted as a ticket for all of its places. */
+    /* The order stores every ticket's ID explicitly, so none had to be derived from its
+     * position. */
+    bool stored;
+    bool id_admits; /* The order's ID is accepted as a ticket for all of its places. */
     uint32_t count;
     struct ticket ticket[];
 };

@@ -10,9 +10,9 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* No further code is tested once the request has used this percentage of its instruction budget.
- * The remaining codes are reported as applied, so that the tests never make a valid request exceed
- * its budget. */
+/* Each discount or presale code of a request is tested by evaluating the request without it. The
+ * tests stop once the request has used this percentage of its instruction budget, so that they
+ * never make a valid request fail. Untested codes are reported as applied. */
 #define TRIAL_BUDGET_PERCENT 50
 
 /* The special results of run_trial(), which otherwise returns a price. */
@@ -31,7 +31,8 @@ static bool has_codes(const struct policy *p)
     return false;
 }
 
-/* Pushes the table of the codes that had an effect in the current call. [-0, +1] */
+/* Pushes the set {code = true} of the discount and presale codes that had an effect in the current
+ * call. [-0, +1] */
 static void push_applied(lua_State *L)
 {
     struct policy *p = vm_of(L);

@@ -1,12 +1,13 @@
-/* Determines which of a request's codes have an effect, so that the response can report mistyped
- * ones, and applies the codes that are given when a hold is confirmed. */
+/* Determines which of a request's discount and presale codes have an effect, so that the response
+ * can report mistyped codes. It also applies the codes that are given when a hold is confirmed. */
 #ifndef USHER_POLICY_CODE_EFFECTS_H
 #define USHER_POLICY_CODE_EFFECTS_H
 
 #include "policy/rules/rules.h"
 
-/* Records which of the request's codes change the price of `ask` or, if `rules` is true, the rules'
- * decision about it. Call it before the request is applied. [-0, +0] */
+/* Records which discount and presale codes change the price of the request `ask`. If `rules` is
+ * true, a code also counts if it changes whether the rules accept the request. Call it before the
+ * request is applied. [-0, +0] */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
 
 /* Applies the request's discount codes to the hold `id` before it is confirmed. The price changes
@@ -15,8 +16,9 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
  * the request's metadata, and may be empty. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
-/* Returns which discount and presale codes tx:codes must currently omit. A setting from an earlier
- * call is ignored, because a call that runs out of budget cannot reset it. */
+/* Returns which discount and presale codes tx:codes must currently omit. A value left over from an
+ * earlier call is ignored, because a call that runs out of budget is aborted before it can reset
+ * the value. */
 static inline enum hidden_codes code_effects_hiding(const struct policy *p)
 {
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;

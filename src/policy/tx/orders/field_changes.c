@@ -90,9 +90,9 @@ void notes_drop(lua_State *L, struct span id)
     }
 }
 
-/* Returns the order whose legacy note (the JSON value that held its fields below feature level 3)
- * has this key. Returns NULL if the key belongs to no order, or if the order has not yet been
- * converted to the storage format of level 3. */
+/* Below feature level 3, an order's fields are stored as JSON under a separate key. If `key` is
+ * such a key, and its order has since been converted to store the fields itself, this returns that
+ * order. Otherwise it returns NULL. */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -124,8 +124,9 @@ bool note_push_emulated(lua_State *L, struct span key)
     return true;
 }
 
-/* Handles a write to the key of an order's legacy JSON note. If that order uses typed fields, it
- * stores the JSON as fields and returns true. Otherwise it does nothing and returns false. */
+/* Handles a tx:set on the key under which an order's fields were stored as JSON below feature level
+ * 3. If that order now stores its fields itself, this sets them from `json` and returns true.
+ * Otherwise it does nothing and returns false. */
 bool note_set_emulated(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -171,12 +172,13 @@ void charges_save(lua_State *L, struct span id, const struct charges *c)
 
 /* ---- Takes and reseats ---- */
 
-/* Finishes the field of `patch` whose value begins at offset `start`. An empty field means
- * deletion, so it is kept only if `deletes` is true, and is otherwise removed from the patch. */
+/* Finishes the field whose value begins at offset `start` of `patch`, a list of changes to an
+ * order's fields. An empty value in a patch deletes the field. Unless `deletes` is true, an empty
+ * value is therefore removed from the patch. */
 static void end_field(struct buf *patch, size_t start, bool deletes)
 {
     if (patch->len == start && !deletes && !patch->failed) {
-        patch->len -= 2; /* The tag and the length. */
+        patch->len -= 2; /* Remove the field's tag and length bytes. */
     } else {
         order_field_end(patch, start);
     }
@@ -227,8 +229,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (typed && is_new && f->text.len > 0) {
         (void)order_put_guest_contact(patch, f->customer, f->text);
     }
-    /* If there are too many tickets, omit their data. The store then reports the limit instead of a
-     * malformed field. */
+    /* If the order has too many tickets, omit their custom data. The store then rejects the order
+     * for its size, which is a clearer error than a malformed field. */
     if (typed && sale->places->data != NULL &&
         places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
         put_ticket_data(patch, sale->places);
@@ -307,8 +309,8 @@ static bool is_contact_member(struct span name)
     return column->name != NULL || span_is(name, "consent");
 }
 
-/* Appends a JSON object without the members that hold contact details, or nothing if it has no
- * others. */
+/* Appends a copy of the JSON object `object` without the members that hold contact details. Appends
+ * nothing if no member would be left. */
 static void put_without_contact(struct buf *out, struct span object)
 {
     struct json_scan scan;
@@ -341,6 +343,8 @@ static bool names_person(struct span metadata)
 void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);
+    /* The metadata may identify the previous customer. If so, those details are removed after the
+     * transfer. */
     bool has_contact =
         order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o)) ||
         (fields_are_typed(L) && names_person(order_metadata(o)));

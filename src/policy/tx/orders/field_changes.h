@@ -25,7 +25,7 @@ void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booke
 /* Replaces one field with an encoded value, or deletes it if that is empty. It has no effect if the
  * field already has this value. [-0, +0] */
 void field_save(lua_State *L, struct span id, enum order_field tag, struct span value);
-/* Raises NOMEM if the buffer has failed, and otherwise returns its contents. */
+/* Returns the buffer's contents, or raises NOMEM if memory ran out while it was being written. */
 struct span fields_built(lua_State *L, const struct buf *b);
 
 /* The details that tx:take or tx:reseat stores in the order's fields. */
@@ -44,9 +44,9 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
  * [-0, +0] */
 void give_apply(lua_State *L, const struct effect *f);
 
-/* Emulate tx:get and tx:set on the key of an order's note after the order has been converted to
- * typed fields, because existing policies may use that key. For any other key, these functions do
- * nothing and return false. */
+/* Below feature level 3, an order's fields are stored as JSON under a separate key, and existing
+ * policies may use that key. These functions emulate tx:get and tx:set on that key for an order
+ * that now stores its fields itself. For any other key, they do nothing and return false. */
 bool note_push_emulated(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool note_set_emulated(lua_State *L, struct span key, struct span json);
 

@@ -26,15 +26,15 @@ struct span codes_encode(lua_State *L, const struct order *o);
 
 /* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
 
-/* Saves an order's booking time if the feature level is below 3. Call this before changing the
- * order. Unless it has been saved, the booking time is read from the time of the order's last
- * change. [-0, +0] */
+/* Stores an order's booking time explicitly, if the feature level is below 3. At those levels, the
+ * time of the order's last change serves as its booking time, so call this before changing the
+ * order. [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's value before a cancellation, from which the refund is computed. */
 struct refundable {
     uint64_t booked_ms; /* The booking time, or 0 if the order was not booked. */
-    int64_t kept;       /* The non-refundable part of its price. */
+    int64_t kept;       /* The non-refundable part of the order's price. */
     struct ledger_account account;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
@@ -48,13 +48,13 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
-/* Reorders the order's entries so that a partial release or split removes exactly the places
+/* Reorders the order's list of places so that a partial release or split removes exactly the places
  * `want`, with the right ticket types. Returns the total price of those places. Raises NOTFOUND for
  * a ticket type that the order lacks. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
-/* Replaces the order's list of places with `all`, which has the same places in another sequence or
- * with other ticket types and prices. It is applied as a reseat without rules or pricing. The
- * ticket types in `all` are given by number. [-0, +0] */
+/* Replaces the order's list of places with `all`, and sets its price. `all` must have the same
+ * seats, but their sequence, ticket types and prices may differ. The change is applied as a reseat
+ * without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */

@@ -1,4 +1,5 @@
-/* Decides which ledger entries a change to an order needs. The store enforces the limits. */
+/* Decides which ledger entries (sales, payments and refunds) to write when an order changes. The
+ * store checks that their amounts are valid. */
 #include "policy/tx/orders/order_money.h"
 
 #include <stdlib.h>
@@ -264,6 +265,7 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
         return;
     }
     struct ledger_account account = order_account(s, o);
+    /* The part of the price increase that is still unpaid. */
     int64_t rise = smaller(o->price - price_before, order_balance(o, &account));
     struct effect f = money_effect(L, id, LEDGER_SALE);
     f.elsewhere = account.elsewhere;

@@ -21,12 +21,14 @@ static inline bool money_has_ledger(const struct store *s)
 {
     return store_feature_level(s) >= LEVEL_ORDERS_AND_PLUGINS;
 }
-/* Raises CONFLICT below feature level 3. */
+/* Raises CONFLICT if the cluster has no ledger of payments yet, which is the case below feature
+ * level 3. */
 void money_need_ledger(lua_State *L);
 /* Returns the payment method on top of the stack. Copies the string to stack index `anchor` to keep
  * it alive. */
 struct span money_read_method(lua_State *L, int anchor);
-/* Returns the original booking time of an imported order, which is on top of the stack. */
+/* Reads the option `booked_at`, the original booking time of an imported order, from the top of the
+ * stack. */
 uint64_t money_read_date(lua_State *L);
 /* Raises an error if the payment details contradict each other or cannot be recorded. `held` means
  * that the order is a hold, which must not have payment details. */

@@ -16,9 +16,12 @@
 struct division {
     const struct order *o;
     const struct places *want;
-    /* The order's entries to remove and to keep. An entry may be divided between the two. */
+    /* The order's places, divided into those to remove and those to keep. The tickets of a standing
+     * area may be divided between the two lists. */
     struct places *selected, *remaining;
-    bool needs_reorder; /* Without reordering, the store would remove the wrong entries. */
+    /* The selected places must be moved to the front of the order, because the store would
+     * otherwise remove tickets of the wrong type. */
+    bool needs_reorder;
 };
 
 /* Returns true if an order's place matches the requested ticket type. A numbered seat or an empty
@@ -42,8 +45,8 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
     from->price -= to->price;
 }
 
-/* Selects the order's entries that supply the k-th requested place. Returns the number of requested
- * tickets that the order does not have. */
+/* Finds the order's tickets for the requested place `k` and moves them to d->selected. Returns the
+ * number of requested tickets that the order does not have. */
 static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];

@@ -139,8 +139,8 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
     return differs;
 }
 
-/* Updates the order's charges by the difference between the quotes, and returns their total for the
- * places `all`. */
+/* Updates the order's charges (fees, taxes and discounts) by the difference between those in
+ * `old_quote` and `new_quote`. Returns the total of the charges for the places `all`. */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote)
 {
@@ -179,7 +179,7 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
 struct reprice_args {
     const struct places *before;
     int64_t adjustment;
-    bool quote; /* Whether to call the price functions for new quotes. */
+    bool quote; /* Whether to call the policy's price functions. */
 };
 
 /* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct
@@ -213,8 +213,8 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
         lua_pushcfunction(L, reprice_remaining_entry);
         object_push_order(L, id);
         lua_pushlightuserdata(L, &s);
-        /* A failing price function must not prevent releasing seats. Retry without quotes, so that
-         * the charges for the released seats are still removed. */
+        /* A failing price function must not prevent releasing seats. Retry without calling the
+         * price functions, so that the charges for the released seats are still removed. */
         done = lua_pcall(L, 2, 0, 0) == LUA_OK || !s.quote || own.count == 0;
         s.quote = false;
     }
@@ -258,8 +258,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
     price_set(L, part, total - price);
 }
 
-/* Moves the price of up to `count` tickets from `from` to `to`, and removes those tickets from
- * `from`. Returns how many were removed. */
+/* Removes up to `count` tickets from the place `from`, and adds their share of its price to the
+ * price of `to`. Returns the number of tickets removed. */
 static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
 {
     count = count < from->count ? count : from->count;
@@ -292,7 +292,8 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
     struct places *left = places_new(L, before->count);
     uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
     memcpy(left->place, before->place, before->count * sizeof(*left->place));
-    /* Match unchanged places first, and then the others in order. */
+    /* First match the seats that the order has both before and after the move. Then match the
+     * remaining old and new places in list order. */
     for (int same = 1; same >= 0; same--) {
         for (uint32_t i = 0; i < after->count; i++) {
             struct place *to = &after->place[i];

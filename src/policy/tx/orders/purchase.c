@@ -96,6 +96,8 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
                              const struct places *removed, bool refund_fees, int64_t keep)
 {
     const struct order *o = store_order(vm_store(L), id);
+    /* `waived` is the fees from earlier cancellations that are now refunded too. `surplus` is the
+     * most that can be refunded, and `kept` below is the part of it that the venue retains. */
     int64_t waived = refund_fees ? before->account.kept : 0;
     int64_t surplus = waived - order_balance(o, &before->account);
     if (before->booked_ms == 0 || surplus <= 0) {

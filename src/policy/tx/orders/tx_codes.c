@@ -14,6 +14,8 @@
 /* Only the address is used, as the registry key of the codes set by tx:with_codes(). */
 static const char codes_key;
 
+/* Returns whether the request may have discount or presale codes, either from --code or from
+ * tx:with_codes(). */
 static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
@@ -24,7 +26,8 @@ static bool request_has_codes(const struct policy *p)
     return any;
 }
 
-/* Pops a table of codes and merges it into the table below it. [-1, +0] */
+/* Pops a set of discount and presale codes, {code = true}, and merges it into the table below it.
+ * [-1, +0] */
 static void add_codes(lua_State *L)
 {
     int from = lua_gettop(L);
@@ -57,7 +60,8 @@ static void push_request_codes(lua_State *L)
     }
 }
 
-/* Adds the order's codes to the table on top of the stack. [-0, +0] */
+/* Adds the discount and presale codes that are stored in the order to the set on top of the stack.
+ * [-0, +0] */
 static void add_stored_codes(lua_State *L, const struct order *o)
 {
     struct span codes = store_order_field(vm_store(L), o, ORDER_CODES);

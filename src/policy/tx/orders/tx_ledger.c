@@ -172,8 +172,9 @@ static int do_pay(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-/* Sums the amounts in `shares` that count as paid and that must still be refunded. If `payment` is
- * not 0, only the payment with that serial number is included. */
+/* Returns two totals over an order's payments in `shares`: the amount that counts as paid, and the
+ * amount that must still be refunded. If `payment` is not 0, only the payment with that serial
+ * number is included. */
 static struct payment_share sum_shares(const struct payment_shares *shares, uint32_t payment)
 {
     struct payment_share sum = { 0 };

@@ -23,6 +23,7 @@ static struct span check_id(lua_State *L, int index, const struct order **o)
     return span_make(object->id, object->id_len);
 }
 
+/* Pushes the order with this ID and returns 1, the number of results for Lua. */
 static int push_order(lua_State *L, struct span id)
 {
     object_push_order(L, id);
@@ -110,8 +111,8 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* Raises the order's price to 0 if removing places has made it negative. If the previous price
- * `before` was already negative, that is the lower limit instead. */
+/* Increases the order's price to 0 if removing places has made it negative. If the previous price
+ * `before` was already negative, the price is increased only to `before`. */
 static void clamp_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -120,6 +121,7 @@ static void clamp_price(lua_State *L, struct span id, int64_t before)
     }
 }
 
+/* Returns the hook that runs when an order ends with this status. */
 static enum hook hook_for_status(int status)
 {
     switch (status) {

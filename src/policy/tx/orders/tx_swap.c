@@ -23,8 +23,10 @@ struct side {
     size_t id_len;
     /* The seats that the order hands over, with their prices and ticket types. */
     struct places *seats;
-    struct places *gains;   /* The seats that it receives, with the ticket types of `seats`. */
-    struct quote old_quote; /* A quote for its seats before the swap. */
+    /* The seats that the order receives. They get the ticket types of the seats that it hands
+     * over. */
+    struct places *gains;
+    struct quote old_quote; /* The current price of the seats that the order had before the swap. */
     int64_t price;          /* The order's price before the swap. */
     int64_t extra_price;    /* The order's price minus the prices of its places. */
     int64_t adjustment;     /* The part of `extra_price` that was set manually with tx:amend. */
@@ -32,8 +34,8 @@ struct side {
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
 
-/* Returns the order's own entry for the seat `want`, including its price and ticket type. Raises
- * NOTFOUND if the order does not have that seat. */
+/* Finds the seat `want` among the order's places, and returns that place with its price and ticket
+ * type. Raises NOTFOUND if the order does not have the seat. */
 static const struct place *own_place(lua_State *L, const struct order *o, const struct place *want)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -106,7 +108,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     if (side->old_quote.places != NULL) {
         memcpy(before->place, side->old_quote.places->place,
                before->count * sizeof(*before->place));
-    } /* Without a quote, the prices that were paid are used instead. */
+    } /* If the policy gives no current prices, `before` keeps the prices that were paid. */
     lua_settop(L, top);
     side->old_quote.places = before;
     for (uint32_t i = 0; i < gives->count; i++) {

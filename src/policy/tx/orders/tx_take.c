@@ -126,7 +126,7 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
     uint64_t ttl, max;
     hold_times(L, t->places, &ttl, &max);
     if (!has_duration) {
-        return ttl; /* Every ruleset's hold_max is at least its hold_ttl, so no check is needed. */
+        return ttl; /* The default duration never exceeds hold_max, so it needs no check. */
     }
     if (hold == 0) {
         vm_rejectf(L, ERR_BADARG, "a hold's duration must be greater than zero");
@@ -500,9 +500,9 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
 }
 
 /* Returns the manual price adjustment (tx:amend) that an order keeps when it moves to other seats.
- * Returns 0 if all of the order's places have a recorded price of 0 although the policy charges for
- * them. In that case the per-place prices are missing, and the order's total would be mistaken for
- * an adjustment. */
+ * The adjustment is the part of the total that the places and charges do not explain. If the policy
+ * has prices but all of the order's places are stored with a price of 0, the whole total would look
+ * like an adjustment, so this returns 0. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), sum = 0;
@@ -720,9 +720,9 @@ static int tx_judge(lua_State *L)
     return 4;
 }
 
-/* Implements tx:take. This method and the next two run hooks, which can apply further effects. If
- * an error is raised, all effects of the method are undone, even if the script catches the
- * error. */
+/* These three functions implement tx:take, tx:confirm and tx:reseat. They run hooks, which can
+ * apply further effects. If an error is raised, all effects of the method are undone, even if the
+ * script catches the error. */
 static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
 static int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }
 static int tx_reseat(lua_State *L) { return money_atomic(L, do_reseat); }
