@@ -289,8 +289,8 @@ static const char *find_file(const char *file, char beside[PATH_MAX], struct err
     if (access("config.json", F_OK) == 0) {
         return find_file("config.json", beside, e);
     }
-    /* An unreadable file is an error: falling back to the built-in profile would address another
-     * cluster. */
+    /* If the file exists but is unreadable, report an error. Falling back to the built-in profile
+     * would connect the client to a different cluster. */
     if (access(CONFIG_INSTALLED, F_OK) == 0) {
         return find_file(CONFIG_INSTALLED, beside, e);
     }

@@ -21,7 +21,9 @@ struct config_user {
     int access;     /* An enum access_level. */
     int staff_role; /* An enum staff_role. If it is set, `access` does not apply. */
     char **roles;
-    uint64_t resends_ms; /* 0 if resent commands are not detected. */
+    /* The period within which a command that this user sends again is recognized as a retry, or 0
+     * to disable that. */
+    uint64_t resends_ms;
 };
 
 struct config_shop {

@@ -25,8 +25,8 @@ struct http_call {
     /* True if the receiver detects duplicates, so the request may be resent whatever its method. */
     bool deduplicated;
     unsigned timeout_ms;
-    /* True if the node or a plugin makes the request. It then does not count toward the scripts'
-     * limit. */
+    /* True if the node itself or a plugin makes the request. Such a request does not count toward
+     * the limit on concurrent requests from scripts. */
     bool own;
     /* If not NULL, a NULL-terminated allowlist of addresses. The URL must match one of them, and
      * must be allowed by the profile too. */

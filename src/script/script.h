@@ -45,8 +45,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out);
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Returns a hash of the texts of the profile's scripts that are running. It is never 0. */
 uint64_t scripts_hash(const struct scripts *s);
-/* Returns the hash of the profile that matches this node after the latest `scripts reload`. Returns
- * 0 if no reload has updated that hash, in which case the hash from startup still applies. */
+/* Returns the profile hash that this node reports to the others, if a `scripts reload` has changed
+ * it. Returns 0 if the hash from startup still applies. */
 uint64_t scripts_reloaded_profile_hash(const struct scripts *s);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
@@ -67,8 +67,8 @@ uint64_t scripts_plugin_flags(const struct scripts *s);
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
 
 /* Callbacks through which an embedding program receives hook events synchronously. Commits
- * delivered before a restart are not delivered again. Set the tap before scripts_begin(). Its `arg`
- * must outlive the scripts. */
+ * delivered before a restart are not delivered again. Call scripts_tap() before scripts_begin().
+ * `arg` must outlive the scripts. */
 struct script_tap {
     bool (*wants)(void *arg, const char *hook);
     void (*event)(void *arg, const char *hook, struct span json);

@@ -41,7 +41,7 @@ struct scripts {
     struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */
     QUEUE(struct task) run_queue; /* The READY tasks. */
     QUEUE(struct task) throttled; /* READY tasks whose plugin has used up its share of time. */
-    struct env_timer *unthrottle; /* Moves those tasks back to the run queue. */
+    struct env_timer *unthrottle; /* Moves the throttled tasks back to the run queue. */
     size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
@@ -53,9 +53,11 @@ struct scripts {
     void (*halted)(void *arg); /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;
 
-    struct env_timer *tick;   /* Polls for snapshots, saves the cursor and drives scripts_stop(). */
-    struct hook_state *hooks; /* hooks/hook_events.c */
-    struct queries *queries;  /* queries/queries.c */
+    /* The periodic timer that detects new snapshots, saves how far the commit hooks have got, and
+     * completes scripts_stop(). */
+    struct env_timer *tick;
+    struct hook_state *hooks;    /* hooks/hook_events.c */
+    struct queries *queries;     /* queries/queries.c */
     struct plugin_host *plugins; /* plugins/plugin_host.c */
     struct file_queue *out;      /* output_files.c */
     struct script_file *files;   /* files/node_scripts.c */

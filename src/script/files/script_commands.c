@@ -42,6 +42,8 @@ void command_register(lua_State *L, const char *file)
     lua_settop(L, definition - 1);
 }
 
+/* Returns whether the VM's commands belong in the registry: it is active and not a console
+ * session. */
 static bool provides_commands(const struct vm *vm)
 {
     return !vm->retired && !vm->loading && vm->kind != VM_SESSION;

@@ -29,9 +29,12 @@ struct hook_state {
      * earlier terms. */
     bool leader_hook_pending;
     char reported_leader[ADDRESS_BYTES_MAX + 1];
-    uint64_t snapshot_seen;        /* Index of the newest snapshot that needs no `snapshot` hook. */
-    uint64_t cursor, cursor_saved; /* The commit cursor at startup, and as last saved. */
-    uint64_t seen;                 /* Index of the newest commit that was delivered or skipped. */
+    /* The `snapshot` hook fires only for snapshots with a higher log index than this. */
+    uint64_t snapshot_seen;
+    /* The log index up to which commit hooks have finished: `cursor` is its value at startup, and
+     * `cursor_saved` is the value last written to disk. */
+    uint64_t cursor, cursor_saved;
+    uint64_t seen; /* Index of the newest commit that was delivered or skipped. */
     unsigned ticks;
     void (*stopped)(void *arg); /* The pending callback of scripts_stop(), or NULL. */
     void *stopped_arg;
@@ -44,8 +47,8 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 enum audience {
     EVERY_HANDLER,
     ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
-    /* Used for a commit at or before the saved cursor, which the other handlers received before the
-     * restart. */
+    /* Used for a commit that is applied again after a restart. All other handlers already received
+     * it before the restart. */
     LEADER_ONLY_HANDLERS
 };
 
@@ -171,8 +174,8 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     buf_free(&json);
 }
 
-/* Returns the highest index up to which all where="each" commit handlers have finished. Sets *any
- * to whether any where="each" handler exists. */
+/* Returns the log index up to which all commit handlers that run on every node (where="each") have
+ * finished. Sets *any to whether there is such a handler. */
 static uint64_t current_cursor(const struct scripts *s, bool *any)
 {
     uint64_t cursor = s->hooks->seen;

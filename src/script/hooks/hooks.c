@@ -489,8 +489,8 @@ void hooks_free_vm(struct vm *vm)
     }
 }
 
-/* Returns the handler that replaces `of` after a reload, or NULL. The n-th handler of a hook in the
- * old script corresponds to the n-th in the new one. */
+/* Returns the handler in `new_vm` that replaces the old handler `of` after a reload, or NULL.
+ * Handlers of the same hook are matched by their order of registration. */
 static struct handler *find_successor(const struct vm *old, const struct handler *of,
                                       struct vm *new_vm)
 {
@@ -516,7 +516,8 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         if (to == NULL) {
             continue;
         }
-        /* This event was interrupted, so the new handler receives it again. */
+        /* The reload interrupted the old handler during this event, so the new handler receives it
+         * again. */
         if (h->working != NULL) {
             handler_enqueue(to, h->working->payload);
         }

@@ -13,14 +13,14 @@
 #include "script/hooks/hooks_impl.h"
 #include "script/jobs/job_runner.h"
 
-/* The task of one attempt. */
+/* The state of the task that runs one attempt of a job. */
 struct job_task {
     struct task *task;
     struct handler *handler;
     struct job_attempt *attempt;
     struct job_outcome outcome;
-    /* Larger than the stored error, because the message is truncated only after secrets are
-     * removed. */
+    /* The job's error message. The buffer is larger than the stored message, because secrets must
+     * be masked before the message is truncated. */
     char error[JOB_ERROR_BYTES_MAX * 4];
 };
 

@@ -21,12 +21,13 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define SOON_MS  1 /* The delay of the pass that follows a commit or an outcome. */
+/* The delay before looking for due jobs after a commit or after a job has finished. */
+#define SOON_MS  1
 /* How long a job's outcome waits so that it can be sent in a batch with others. */
 #define BATCH_MS 5
 #define PAUSE_MS 20 /* The delay while a new leader is not ready. */
-/* The longest delay between passes. It bounds how late new handlers and clock changes are
- * noticed. */
+/* The longest delay between two searches for due jobs. A new handler or a clock change is noticed
+ * within this time. */
 #define IDLE_MS  1000
 
 enum attempt_state { ATTEMPT_RUNNING, ATTEMPT_FINISHED, ATTEMPT_SENT };
@@ -53,7 +54,8 @@ struct job_runner {
     size_t attempts_count, running;
     /* An array of struct due_queue: the queues with a due job in the current pass. */
     struct buf queues;
-    size_t turn; /* The index of the queue that may start a job first in the next pass. */
+    /* The position in `queues` at which the next round-robin search for due jobs starts. */
+    size_t turn;
     struct request request;
     struct span argv[2];
     struct buf batch;
@@ -127,7 +129,8 @@ static void on_recorded(struct request *request, const struct answer *response)
     struct job_runner *r = request->arg;
     bool again = response->code != 0 && r->leads;
     r->sending = false;
-    /* Repeating jobs with large data can make a full batch exceed the budget of a transaction. */
+    /* Send fewer outcomes per request after a failure, because a full batch of repeating jobs with
+     * large data can exceed the instruction budget of a transaction. */
     r->batch_max = again ? (r->batch_max + 3) / 4 : JOBS_UNRECORDED_MAX;
     if (!again) {
         free_attempts_in(r, ATTEMPT_SENT);
@@ -216,12 +219,12 @@ void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome
 
 /* ---- Starting jobs --------------------------------------------------------------------------- */
 
-/* One pass over the queues. The store does not change during it. */
+/* The state of one search of all queues for due jobs. The store does not change during it. */
 struct job_pass {
     struct job_runner *runner;
     const struct store *store;
     uint64_t now_ms, committed;
-    uint64_t wait_ms; /* The time until the next pass. */
+    uint64_t wait_ms; /* The time until the next search for due jobs. */
 };
 
 /* A queue that has a due job. The arrays are indexed by JOB_WAITING and JOB_FAILING. */
@@ -232,7 +235,7 @@ struct due_queue {
     bool has_next[JOB_DEAD];
 };
 
-/* Makes sure that the next pass runs within `ms` milliseconds. */
+/* Makes sure that the next search for due jobs runs within `ms` milliseconds. */
 static void wake_after(struct job_pass *p, uint64_t ms)
 {
     p->wait_ms = ms < p->wait_ms ? ms : p->wait_ms;
@@ -262,8 +265,9 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
         wake_after(p, job->due_ms - p->now_ms);
         found = false;
     }
-    /* JR1: Start only jobs whose log entry has committed, because the leader's store also contains
-     * uncommitted entries. Their commit triggers another pass. */
+    /* Start only jobs whose log entry has committed, because the leader's store also contains
+     * uncommitted entries. When those commit, the runner looks for due jobs again. See JR1 in
+     * job_runner.h. */
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
@@ -341,7 +345,7 @@ static bool start_next(struct job_pass *p, struct due_queue *q)
     return true;
 }
 
-/* Lets the queues take turns in starting one job, until none can start another. */
+/* Starts due jobs round-robin, one per queue, until no queue can start another. */
 static void start_due_jobs(struct job_pass *p)
 {
     struct job_runner *r = p->runner;
@@ -349,7 +353,7 @@ static void start_due_jobs(struct job_pass *p)
     jobs_each_queue(p->store, SPAN_EMPTY, collect_queue, p);
     struct due_queue *queues = (struct due_queue *)(void *)r->queues.data;
     size_t count = r->queues.len / sizeof *queues;
-    /* The next pass continues after the last queue that got a turn. */
+    /* Visit the queues round-robin, starting where the previous search for due jobs stopped. */
     for (size_t at = r->turn, idle = 0; idle < count; at++) {
         bool started = start_next(p, &queues[at % count]);
         idle = started ? 0 : idle + 1;

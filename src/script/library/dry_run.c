@@ -71,7 +71,8 @@ static void dry_run_free(struct dry_run *d)
     }
 }
 
-/* The __gc metamethod of a copy. It frees the dry run now, or after its current operation. */
+/* The __gc metamethod of a dry run's copy of the state. It frees the dry run now, or after its
+ * current operation. */
 static int collect_copy(lua_State *L)
 {
     struct dry_run *d = *(struct dry_run **)lua_touserdata(L, 1);

@@ -53,6 +53,7 @@ static bool accepts_output(struct request *r)
 
 static int call_done(lua_State *L, int status, lua_KContext context);
 
+/* Sends the task's command to the service. The response arrives through the request's callback. */
 static void submit_call(struct task *t, struct await *a)
 {
     struct request_sink *sink = &t->vm->scripts->sink;
@@ -129,7 +130,7 @@ static int add_request_id(struct task *t, struct await *a, int n)
     s->env->ops->random(s->env, random, sizeof random);
     (void)snprintf(a->id, sizeof a->id, "%016llx%016llx", (unsigned long long)random[0],
                    (unsigned long long)random[1]);
-    /* Insert it right after the command name, because a later `--` would end the options. */
+    /* Insert --request right after the command name, because a later `--` would end the options. */
     memmove(a->argv + 3, a->argv + 1, (size_t)(n - 1) * sizeof *a->argv);
     a->argv[1] = span_of("--request");
     a->argv[2] = span_of(a->id);

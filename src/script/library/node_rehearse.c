@@ -21,7 +21,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Each probe costs the leader a round of messages, so keep them rare. */
+/* A probe is a read request that measures the node's latency. Each costs the leader a round of
+ * messages, so they are sent rarely. */
 #define PROBE_EVERY_MS  20
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
@@ -90,6 +91,7 @@ static void run_free(struct run *r)
 
 /* ---- Finishing ---------------------------------------------------------------------------- */
 
+/* Orders uint32_t values from lowest to highest, for qsort(). */
 static int by_value(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -187,7 +189,8 @@ static void on_probe_timer(void *arg)
     struct run *r = arg;
     if (r->await->task == NULL) {
         atomic_store(&r->stop, true);
-        /* Skip the remaining probes. on_slice() aborts once the rejections are collected. */
+        /* The caller is gone, so stop measuring latency. on_slice() will cancel the rehearsal once
+         * the recorded rejections have arrived from the other nodes. */
         r->probe_until_ms = 0;
     }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
@@ -288,8 +291,8 @@ static void on_slice(void *arg)
     }
 }
 
-/* Starts copying the log once the initial probes and the collection of rejections have both
- * finished. */
+/* Starts copying the log, provided that the baseline latency has been measured and the recorded
+ * rejections have arrived from the other nodes. */
 static void start_replay_if_ready(struct run *r)
 {
     if (r->probed && r->gathered && !r->working) {

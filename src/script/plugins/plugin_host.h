@@ -43,10 +43,12 @@ struct plugin_instance {
 struct plugin_slot {
     struct plugin_slot *next;
     char name[PLUGIN_NAME_BYTES_MAX + 1];
-    uint64_t fingerprint;  /* A hash of the record that was loaded, or 0 to load it again. */
-    struct vm *vm;         /* NULL if it failed to load. */
-    uint64_t exhausted_ms; /* Monotonic time of its last restart for lack of memory, or 0. */
-    uint64_t loaded_ms;    /* Monotonic time of the last attempt to load it. */
+    /* A hash of the plugin's stored record when it was loaded, or 0 to force a reload. */
+    uint64_t fingerprint;
+    struct vm *vm; /* NULL if the plugin failed to load. */
+    /* Monotonic time at which the plugin was last restarted because it ran out of memory, or 0. */
+    uint64_t exhausted_ms;
+    uint64_t loaded_ms; /* Monotonic time of the last attempt to load the plugin. */
     char error[ERROR_MESSAGE_BYTES];
 };
 

@@ -18,6 +18,7 @@ struct problem_visit {
     const char *plugin;
 };
 
+/* Formats the description of a plugin's problem, and passes it to the callback in `v`. */
 __attribute__((format(printf, 3, 4))) static void report(const struct problem_visit *v,
                                                          unsigned kind, const char *fmt, ...)
 {

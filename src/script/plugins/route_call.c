@@ -35,7 +35,7 @@ static void free_if_unused(struct route_call *c)
         vm->pins--;
         mem_free(c);
         if (vm->retired) {
-            vm_retire(vm); /* This closes the VM if the call was its last user. */
+            vm_retire(vm); /* This closes the VM if nothing else uses it. */
         }
     }
 }
@@ -132,8 +132,9 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* The server may not have released a call whose response is complete, because that response can
-     * be queued behind an earlier one. */
+    /* Check whether the HTTP server is still waiting for output. `released` alone does not tell,
+     * because the server keeps a call while its complete response is queued behind an earlier
+     * one. */
     bool open = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
     if (open && status == 0) {
@@ -141,7 +142,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     } else if (open) {
         c->output->fail(c->arg, failure);
     }
-    c->task = NULL; /* Clear this only now, so that the callbacks above cannot free the call. */
+    /* Clear this last. While it is set, the callbacks above cannot free the call. */
+    c->task = NULL;
     free_if_unused(c);
 }
 

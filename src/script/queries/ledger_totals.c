@@ -17,8 +17,8 @@
 #include "store/ledger/ledger.h"
 
 #define BLOCK_ENTRIES     8192u
-/* A block with more rows than this keeps no totals, because they would cost much memory and save
- * little time. */
+/* A block of ledger entries caches its totals only if they have at most this many rows. More rows
+ * would cost much memory and save little time. */
 #define BLOCK_ROWS_MAX    (BLOCK_ENTRIES / 4)
 /* How many entries are read between two checks of whether the time slice is over. */
 #define ENTRIES_PER_CHECK 32

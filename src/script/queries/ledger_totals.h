@@ -66,7 +66,8 @@ void ledger_summaries_close(struct ledger_summaries *all);
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
                              struct work_slice slice);
 
-/* Returns the number of committed entries. The store must not be rewound. */
+/* Returns the number of committed ledger entries. Do not call it between store_rewind() and
+ * store_replay(). */
 uint32_t ledger_committed_count(struct store *s);
 
 /* A report in progress. Zero it, set the members up to `entries`, and call report_close() at the
@@ -86,7 +87,7 @@ struct report_run {
 
     uint32_t entries_read;
     struct row_table result;
-    /* One row for each event that was seen, which caches the length of its production's ID. */
+    /* Caches, for each event ID, the length of the production ID that it starts with. */
     struct row_table productions;
 };
 /* Frees a report's memory. It may be called more than once. */

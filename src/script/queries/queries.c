@@ -31,8 +31,9 @@ struct queries {
     bool catching_up;   /* The timer is running. */
     uint64_t log_index; /* The store's log index at the previous background slice. */
     uint64_t slice_end_ns;
-    uint64_t checked_ms; /* The monotonic time of the previous check for a burst. */
-    uint32_t entries;    /* The number of ledger entries at that time. */
+    /* The monotonic time at which is_burst() last measured how fast the ledger grows. */
+    uint64_t checked_ms;
+    uint32_t entries; /* The number of ledger entries at `checked_ms`. */
 };
 
 static bool is_slice_over(void *arg)

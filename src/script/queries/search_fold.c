@@ -230,7 +230,8 @@ static size_t put_ascii_run(struct buf *out, struct span text)
     uint8_t *to = out->data + out->len;
     size_t count = 0;
     for (; count < text.len && is_letter_or_digit((uint8_t)text.data[count]); count++) {
-        to[count] = (uint8_t)text.data[count] | 0x20; /* Digits already have this bit. */
+        /* Setting 0x20 converts a letter to lower case, and leaves a digit unchanged. */
+        to[count] = (uint8_t)text.data[count] | 0x20;
     }
     out->len += count;
     return count;

@@ -44,7 +44,8 @@ struct search_run {
 
     struct search_hit hits[SEARCH_RESULTS_MAX + 1]; /* Newest first. */
     uint32_t hits_count;
-    uint64_t generation;  /* The generation of the index that the positions below refer to. */
+    /* The index's `generation` when the search began. If that changes, the search starts over. */
+    uint64_t generation;
     uint32_t update_next; /* The slots from here to update_end may still need to be indexed. */
     uint32_t update_end;
     uint32_t scan_end; /* The slots below this one have not been searched yet. */

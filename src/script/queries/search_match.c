@@ -20,9 +20,9 @@
 /* Two phone numbers that share this many last digits count as equal even if only one of them has a
  * country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
-/* How many Bloom filter bits each item sets. A search term requires at least four bits, so that
- * only about 1% of the orders that do not match become candidates. Every term is also tried as a
- * label, so a label sets more bits to add few false candidates. */
+/* The number of Bloom filter bits that each kind of item sets. A search term requires at least four
+ * bits, so only about 1% of the orders that do not match pass the filter. A label (a seat label or
+ * a promotion code) sets more bits, because every search term is also looked up as a label. */
 #define BITS_PER_SEQUENCE 2
 #define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
@@ -177,7 +177,7 @@ static void add_removed_places(struct search_document *d, const struct store *s,
     }
     reader_init(&runs, value.data, value.len);
     while (reader_left(&runs) > 0) {
-        (void)reader_varint(&runs); /* The number of tickets that share the row. */
+        (void)reader_varint(&runs); /* Skip the number of tickets that this record covers. */
         struct span encoded = reader_bytes(&runs);
         struct order_row row;
         if (order_row_next(ORDER_REMOVED_PLACES, &encoded, &row)) {
@@ -265,8 +265,8 @@ static struct span wanted_words(const struct search_term *t)
     return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
 }
 
-/* Returns a phone number without the zeros of a trunk or international prefix. A short run of
- * digits is not a whole number, and keeps its zeros. */
+/* Returns a phone number without its leading zeros, which are a trunk or international prefix.
+ * Digits that are too few to be a complete phone number keep their zeros. */
 static struct span significant_digits(struct span digits)
 {
     while (digits.len > SUBSCRIBER_DIGITS && digits.data[0] == '0') {

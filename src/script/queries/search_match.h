@@ -19,7 +19,7 @@
 
 #define SEARCH_QUERY_BYTES_MAX 256 /* Enough for the longest valid email address. */
 #define SEARCH_TERMS_MAX       12
-/* A typical order sets about a third of these bits. */
+/* The size of an order's Bloom filter. A typical order sets about a third of these bits. */
 #define SIGNATURE_BITS         512
 
 struct search_signature {
@@ -30,10 +30,13 @@ struct search_signature {
  * accents (search_fold.h). Zero the struct before first use. It can be reused, and
  * search_document_free() frees it. */
 struct search_document {
-    struct buf words;  /* Folded fields, each followed by a newline. */
-    struct buf labels; /* Folded labels and codes, with a newline before and after each. */
+    /* The name, email address and other text, normalized by search_fold(), one field per line. */
+    struct buf words;
+    /* The seat labels and promotion codes, normalized by search_fold(), with a newline before and
+     * after each. */
+    struct buf labels;
     struct buf phones; /* The digits of each phone number, followed by a newline. */
-    struct buf id;     /* The folded order ID. */
+    struct buf id;     /* The order ID, normalized by search_fold(). */
 };
 
 enum search_way { MATCH_WORDS, MATCH_LABEL, MATCH_ID, MATCH_PHONE, MATCH_WAYS };
@@ -50,7 +53,7 @@ struct search_query {
     struct search_term terms[SEARCH_TERMS_MAX];
     size_t terms_count;
     uint32_t event; /* If not 0, only orders for the event with this number match. */
-    struct search_signature required; /* The signature bits that `event` requires. */
+    struct search_signature required; /* The Bloom filter bits that every order for `event` has. */
 };
 
 /* Extracts the searchable text of the order `o` into `d`. Returns false if memory runs out. */

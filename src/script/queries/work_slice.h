@@ -4,7 +4,8 @@
 
 #include <stdbool.h>
 
-/* A slice always makes some progress, and ends soon after `over` has returned true. */
+/* Tells a long computation when to pause. The computation calls `over` periodically and pauses soon
+ * after it returns true, but always does some work first. */
 struct work_slice {
     bool (*over)(void *arg);
     void *arg;

@@ -11,7 +11,8 @@
 struct scripts;
 struct task;
 
-/* The task owns its await. If the task is killed, the operation's callback frees it. */
+/* An asynchronous operation that a task is waiting for. The task owns this struct. If the task is
+ * killed, the operation's callback frees it. */
 struct await {
     struct task *task; /* NULL if the task was killed. */
     struct request request;

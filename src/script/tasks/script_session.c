@@ -137,6 +137,7 @@ static bool is_command(const struct scripts *s, struct span line)
     return json || strchr("=([.:,", rest.data[0]) == NULL;
 }
 
+/* Returns whether `word` is the name of a transaction command, as opposed to a node command. */
 static bool is_transaction(const struct scripts *s, const char *word)
 {
     const struct command_def *def = registry_find(s->registry, span_of(word));

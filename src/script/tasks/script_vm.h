@@ -21,12 +21,14 @@ struct vm {
     char *name;                    /* For a node script, its path. */
     int runtime, commands, checks; /* Registry references to these Lua tables. */
     size_t commands_count, checks_count;
-    size_t tasks;              /* Number of tasks in this VM. */
-    struct handler *handlers;  /* The on() and every() handlers, in registration order. */
-    struct command_def **defs; /* The commands that it defines. It holds a reference to each. */
+    size_t tasks;             /* Number of tasks in this VM. */
+    struct handler *handlers; /* The on() and every() handlers, in registration order. */
+    /* The commands that the VM defines. The VM holds a reference to each. */
+    struct command_def **defs;
     size_t defs_count;
-    bool retired; /* It is closed as soon as it has no tasks. */
-    bool loading; /* It is inactive: its file is still loading, or a reload has replaced it. */
+    bool retired; /* The VM will be closed as soon as it has no tasks. */
+    /* The VM is inactive, because its file is still loading or a reload has replaced it. */
+    bool loading;
     uint64_t errors, loaded_ms; /* The error count, and the wall time at which it was loaded. */
     char last_error[ERROR_MESSAGE_BYTES];
     /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
@@ -38,10 +40,11 @@ struct vm {
     /* The remaining members are zero unless the kind is VM_PLUGIN. `name` is the plugin's name. */
     struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
     const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
-    const char *const *outgoing;         /* The URLs that it may request, NULL-terminated. */
+    const char *const *outgoing; /* The URLs that the plugin may request, NULL-terminated. */
     size_t pins; /* The number of HTTP requests that keep the VM open, even if they have no task. */
-    /* Limits the plugin's CPU use: the monotonic time by which the plugin's share of CPU time will
-     * have paid for the time that it has used. */
+    /* Limits the plugin's CPU use. Each time slice advances this monotonic time by its CPU time
+     * multiplied by PLUGIN_CPU_DIVISOR. The plugin's tasks wait while it is too far in the
+     * future. */
     uint64_t cpu_paid_ns;
     bool exhausted; /* A task has reached the memory limit. */
 };

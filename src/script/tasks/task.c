@@ -85,7 +85,8 @@ void task_drop(struct task *t)
     if (t->await != NULL) {
         t->await->task = NULL; /* If the operation stays pending, its callback frees the await. */
         if (t->await->pending && t->await->request.impl != NULL) {
-            /* Cancelling suppresses the callback and stops a node command. */
+            /* Cancel the task's pending request. Its callback will not run, and a node command that
+             * it started is stopped. */
             s->sink.cancel(s->sink.service, &t->await->request);
             t->await->pending = false;
         } else if (t->await->pending && t->await->cancel != NULL) {
@@ -386,11 +387,12 @@ static void finish_slice(struct task *t, int rc, int results)
     }
 }
 
-/* The sandbox measures CPU time only in slices of some length, so shorter ones are estimated. */
+/* The sandbox does not measure the CPU time of very short time slices, so it is estimated from a
+ * fixed overhead and the number of instructions. */
 #define SLICE_OVERHEAD_NS 5000
 #define INSTRUCTION_NS    2
-/* This much CPU time of a task's first slice is not charged to its plugin, because any request
- * costs the node about as much. */
+/* This much CPU time of a task's first time slice is not charged to its plugin. An ordinary request
+ * that involves no plugin costs the node about the same. */
 #define FREE_START_NS     50000
 
 /* Charges the CPU time of the task's latest time slice to its plugin's CPU allowance. */
@@ -401,7 +403,9 @@ static void charge_slice(const struct task *t)
     uint64_t measured = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
     uint64_t counted = sb->spent * INSTRUCTION_NS;
     uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
-    if (sb->no_memory) { /* Lua has run a full garbage collection, at about 2 bytes per ns. */
+    if (sb->no_memory) {
+        /* Hitting the memory limit caused a full garbage collection. Charge for it at about 2 bytes
+         * per ns. */
         cost += sb->memory_bytes / 2;
         vm->exhausted = true;
     }
@@ -517,10 +521,13 @@ void tasks_kill_all(struct scripts *s)
     halted_if_done(s);
 }
 
-/* A node counts as idle this long after its last request or log entry. By then, a booking has
- * normally been committed. */
+/* A node counts as idle once this much time has passed since its last request or log entry. That is
+ * normally enough for a booking to commit. */
 #define IDLE_AFTER_MS 20
 
+/* Returns a counter that changes whenever the node receives a request or applies a log entry.
+ * Without an `activity` callback, the result always differs from s->activity, so the node counts as
+ * busy. */
 static uint64_t node_activity(const struct scripts *s)
 {
     return s->sink.activity != NULL ? s->sink.activity(s->sink.service) : s->activity + 1;
@@ -567,8 +574,8 @@ static void run_ready_tasks(void *arg)
         }
         run_slice(t);
         if (s->env->ops->mono_ns(s->env) > until) {
-            /* The remaining tasks wait for the next iteration, so that many scripts delay the node
-             * no more than a few do. */
+            /* Time is up, so the remaining tasks wait for the next event loop iteration. This
+             * bounds the delay for requests, however many scripts are running. */
             break;
         }
     }

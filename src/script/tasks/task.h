@@ -39,15 +39,15 @@ struct task {
     uint64_t used;           /* Instructions used, which `ps` shows. */
     struct env_timer *timer; /* Wakes the task from SLEEPING. */
     struct await *await;
-    struct script_feed *feeds;         /* The feeds that it has open. */
-    void (*end_feeds)(struct task *t); /* Closes the feeds. Set when the first is opened. */
-    struct handler *handler;           /* The hook or timer handler that it runs, or NULL. */
+    struct script_feed *feeds;         /* The task's open node.feed() subscriptions. */
+    void (*end_feeds)(struct task *t); /* Closes `feeds`. NULL until the task opens a feed. */
+    struct handler *handler;           /* The hook or timer handler that the task runs, or NULL. */
     bool paused, exited, ending, failed_early;
     /* `resumed` is true once the task has run. `throttled` is true while it is in the throttled
      * queue. */
     bool resumed, throttled;
     int exit_status;
-    struct error early; /* If `failed_early` is set, the error that kept it from starting. */
+    struct error early; /* If `failed_early` is set, the error that kept the task from starting. */
     char kill_reason[80];
     const struct task_events *on;
     void *arg;
