@@ -88,7 +88,7 @@ static int record_load_status(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
-/* Runs read_bundle() in a protected call, and records the outcome. */
+/* Loads a policy by running read_bundle() in a protected call, and stores any error. */
 static int load_entry(lua_State *L)
 {
     lua_pushcfunction(L, add_source_location);
@@ -314,7 +314,7 @@ static int open_vm(lua_State *L)
     return 0;
 }
 
-/* Runs open_vm() in a protected call, and records the outcome. */
+/* Sets up a new policy VM by running open_vm() in a protected call, and stores any error. */
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);

@@ -49,7 +49,8 @@ static bool has_keys(const struct store *s, const char *prefix)
     return store_key_at(s, span_of(prefix), 0).len > 0;
 }
 
-/* Calls release_due(tx) of lua/engine/house_seats.lua. */
+/* Puts house seats (seats that the venue withholds) on sale if they are due, by calling
+ * release_due(tx) of lua/engine/house_seats.lua. */
 static int release_house_seats(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->release_due);
@@ -126,7 +127,9 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     *event = span_make(NULL, 0);
     if (end != NULL) {
         *event = span_make(engine->tick_cursor + skip, (size_t)(end - engine->tick_cursor) - skip);
-        *end = ':' + 1; /* This sorts after every key with the list's prefix. */
+        /* Replace the ':' with the next character, so that the cursor sorts after every key of this
+         * list. */
+        *end = ':' + 1;
         engine->tick_cursor_len = (size_t)(end - engine->tick_cursor) + 1;
     }
     return true;

@@ -156,6 +156,7 @@ static int continue_round_entry(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->serve);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     object_push_event(L, round_event(p));
+    /* Continue from the saved position in the list. */
     lua_pushboolean(L, 1);
     lua_call(L, 3, 0);
     return 0;

@@ -244,8 +244,9 @@ struct places *places_new(lua_State *L, uint32_t count)
     return places_init(p, count, place, (struct span *)(place + count));
 }
 
-/* Creates the table at index `anchors` on first use. It keeps the strings that the places point to
- * alive, because a rule could remove their objects from the script's list. */
+/* Creates the table at stack index `anchors` on first use. That table references the strings that
+ * the places point to, so that they are not garbage-collected if a rule removes a place from the
+ * script's list. */
 static void ensure_anchor_table(lua_State *L, int anchors)
 {
     if (lua_isnil(L, anchors)) {
@@ -336,6 +337,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, table, names, "a seat")) >= 0; lua_pop(L, 1)) {
         const struct object *o = lua_touserdata(L, -1);
+        /* `i` is the field's position in `names`, so 0 and 1 are `seat` and `area`. */
         if (i <= 1 && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
             (void)object_check(L, -1, (enum object_kind)o->kind);
             p.event = o->event;
@@ -470,8 +472,8 @@ static struct span ticket_json(enum order_field tag, struct span value, uint32_t
     return encoded.len > 0 && order_row_next(tag, &encoded, &row) ? row.text[0] : SPAN_EMPTY;
 }
 
-/* Pushes a list with one ticket object for each seat or standing area entry of an order. [-0,
- * +1] */
+/* Pushes a list with one place object for each of the order's seats and standing places, including
+ * their ticket types, custom data and checkout answers. [-0, +1] */
 void places_push_order(lua_State *L, const struct order *o)
 {
     struct store *s = vm_store(L);

@@ -86,7 +86,7 @@ static void record_order_members(lua_State *L, int index, struct policy_response
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
         record_order_id(p, &out->order, 0,
-                        /* The command built a table of the form {order = id, ...}. */
+                        /* The member `order` is an ID instead of an object. */
                         vm_to_span(L, -1));
         put_named_order_facts(p, out->order);
     }

@@ -348,8 +348,9 @@ static void field_or_null(struct buf *out, const char *key, struct span text)
     }
 }
 
-/* Writes the totals over all areas. An overbooked area counts as 0 free places, so it does not
- * reduce the free places of the others. */
+/* Appends the JSON member "area_counts", with the free, held and booked places of all standing
+ * areas together. An overbooked area counts as 0 free places, so it does not reduce the free places
+ * of the others. */
 static void put_area_counts(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_areas(ev->chart);

@@ -75,7 +75,7 @@ static void count_name(lua_State *L, int table)
 
 void best_count_rejected_seat(const struct search *s) { count_name(s->L, s->seat_rejections); }
 
-/* Pushes a member of the rejection on top of the stack. [-0, +1] */
+/* Pushes the member `name` of the rejection table that is on top of the stack. [-0, +1] */
 static void push_member(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);

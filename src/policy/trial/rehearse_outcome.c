@@ -29,13 +29,13 @@ static void hash_places(struct outcome *out, const struct effect *f)
     }
 }
 
-/* Returns the running totals of an order, and creates them from its state before the transaction on
- * first use. The search runs backwards, because the newest entry almost always matches. The pointer
- * is valid until the next call. */
+/* Returns an order's running number of seats and price. On first use for an order, they are
+ * initialized from its state before the transaction. The pointer is valid until the next call. */
 static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
 {
     struct order_totals *totals = (void *)o->totals.data;
     uint64_t order = hash64(id.data, id.len);
+    /* Search backwards, because the newest entry almost always matches. */
     for (size_t i = o->totals.len / sizeof *totals; i > 0; i--) {
         if (totals[i - 1].order == order) {
             return &totals[i - 1];

@@ -66,7 +66,8 @@ static struct printed *push_printed(lua_State *L, const struct chart *c)
     return list;
 }
 
-/* Returns the only seat with this key, or -1 if there are none or several. */
+/* Returns the seat whose section, row and number have the hash `key`, or -1 if no seat or several
+ * seats do. */
 static int64_t find_printed(const struct printed *list, uint32_t n, uint64_t key)
 {
     const struct printed wanted = { key, 0 };
@@ -236,6 +237,7 @@ int tx_event_rechart(lua_State *L)
         luaL_Buffer text;
         vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
         f.id = vm_to_span(L, -1);
+        /* Encode the mapping as varints, each of at most 5 bytes. */
         uint8_t *bytes = (uint8_t *)luaL_buffinitsize(L, &text, (size_t)count * 5), *p = bytes;
         for (uint32_t i = 0; i < count; i++) {
             uint32_t n = mapping[i];

@@ -63,7 +63,8 @@ static void put_entry(struct buf *out, const struct history_entry *h)
     buf_put_bytes(out, h->name.data, fits ? h->name.len : 0);
 }
 
-/* Looks up a version. Returns false if it has no entry. out->name points into the store. */
+/* Looks up a policy version in the policy history. Returns false if it has no entry. out->name
+ * points into the store. */
 static bool history_find(const struct store *s, uint32_t version, struct history_entry *out)
 {
     struct reader r;
@@ -146,8 +147,7 @@ static void validate_bundle(lua_State *L, struct span bundle)
 {
     struct policy *p = vm_of(L);
     struct loaded_policy *candidate = &engine_of(p)->candidate;
-    load_free(p,
-              candidate); /* An earlier attempt may have been aborted before it could free this. */
+    load_free(p, candidate); /* Free a candidate that an aborted validation left behind. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t before = p->sb.memory_bytes;
     load_bundle(L, bundle, candidate);

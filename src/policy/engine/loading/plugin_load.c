@@ -282,6 +282,7 @@ static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
+    /* The results are the hooks (1), the rules (2), the commands (3) and the price function (4). */
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
     plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);

@@ -241,7 +241,8 @@ static int tx_set_answers(lua_State *L)
     return 1;
 }
 
-/* tx:guest_key(customer) returns a signed key for a guest, or nil for any other customer. */
+/* tx:guest_key(customer) returns a key, signed with the cluster's secret, that identifies a guest
+ * of the shop. It returns nil if the customer is not a guest. */
 static int tx_guest_key(lua_State *L)
 {
     char key[GUEST_KEY_BYTES + 1];

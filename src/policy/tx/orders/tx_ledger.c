@@ -62,6 +62,7 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
 {
     object_check_tx(L);
     lua_settop(L, 3);
+    /* Indexes 4 and 5 will keep the method and reference strings alive. */
     lua_settop(L, 5);
     *r = (struct money_request){ .id = check_order_id(L) };
     money_need_ledger(L);

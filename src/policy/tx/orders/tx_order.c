@@ -289,6 +289,7 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *p,
 static int do_split(lua_State *L)
 {
     static const char *const names[] = { "rules", "hook", NULL };
+    /* The values of the options `rules` (0) and `hook` (1). */
     bool enabled[] = { true, true };
     object_check_tx(L);
     lua_settop(L, 4);
