@@ -157,6 +157,8 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_pushlightuserdata(L, &source->quoted);
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
+    /* The results are the profile, its JSON, and the settings that must be equal on all nodes, with
+     * and without `scripts`. */
     lua_call(L, 2, 4);
     source->out->alike_hash_without_scripts = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
     lua_pop(L, 1);

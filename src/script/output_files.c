@@ -229,7 +229,7 @@ static bool name_allowed(struct span name)
     return true;
 }
 
-/* Continuation that returns true, or nil, message, code. */
+/* Resumes the task after append() has written. Returns true to Lua, or nil, message, code. */
 static int append_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -145,7 +145,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { on_output, on_done };
 
-/* Kills the group's calls that are still running. */
+/* Kills the `doctor` checks or the completion function that are still running when the time limit
+ * expires. */
 static void on_timeout(void *arg)
 {
     struct call_group *p = arg;
@@ -202,14 +203,15 @@ static void start_call(struct call_group *p, struct vm *vm, const char *what, co
     p->running++;
 }
 
-/* Continuation that returns the decoded result, or nil, message, code. */
+/* Resumes the task that waited for the checks or the completion. Returns their result to Lua, or
+ * nil, message, code. */
 static int call_group_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     return await_json(L, await_end(L), "[]");
 }
 
-/* Suspends the current task until all calls of the group have finished. */
+/* Suspends the current task until all script functions that were started for `p` have finished. */
 static int wait_for(lua_State *L, struct call_group *p)
 {
     struct await *a = p->await;

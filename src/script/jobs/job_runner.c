@@ -258,7 +258,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
 {
     struct job *job = &q->next[state];
     bool found = jobs_next_due(p->store, &q->queue, state, after, job);
-    while (found && is_attempted(p->runner, job->id)) { /* JR3 */
+    /* Skip jobs that are running or whose outcome has not committed yet (JR3). */
+    while (found && is_attempted(p->runner, job->id)) {
         found = jobs_next_due(p->store, &q->queue, state, job, job);
     }
     if (found && job->due_ms > p->now_ms) {

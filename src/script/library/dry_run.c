@@ -171,7 +171,8 @@ static void copy_slice(void *arg)
     }
 }
 
-/* Continuation that returns the copy, which is at stack index 1, or the error. */
+/* Resumes the task after the state has been copied for a dry run. Returns the copy, which is at
+ * stack index 1, or the error. */
 static int return_copy(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);

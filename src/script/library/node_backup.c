@@ -73,7 +73,8 @@ static void on_snapshot(void *arg, int status)
     await_ready(a);
 }
 
-/* Continuation that returns the result, or nil, message, code, hint. */
+/* Resumes the task after a backup or snapshot. Returns the result to Lua, or nil, message, code,
+ * hint. */
 static int finish_backup(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -232,7 +232,7 @@ static void on_cluster(void *arg, int status)
     await_ready(a);
 }
 
-/* Continuation that returns true, or nil, message, code. */
+/* Resumes the task after a cluster operation. Returns true to Lua, or nil, message, code. */
 static int cluster_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -77,7 +77,8 @@ static void link_row(struct row_table *t, uint32_t at)
     *bucket = at + 1;
 }
 
-/* Ensures that there are more buckets than rows. Returns false if memory runs out. */
+/* Grows the hash table if necessary, so that it has more buckets than rows. Returns false if memory
+ * runs out. */
 static bool reserve_buckets(struct row_table *t)
 {
     if (t->count < t->buckets_count) {
@@ -219,7 +220,8 @@ void ledger_summaries_close(struct ledger_summaries *all)
     mem_free(all->blocks);
 }
 
-/* Appends an empty block. Returns false if memory runs out. */
+/* Appends an empty summary for the next block of ledger entries. Returns false if memory runs
+ * out. */
 static bool add_block(struct ledger_summaries *all)
 {
     struct block_summary **blocks =
@@ -335,7 +337,8 @@ static size_t production_id_length(const struct store *s, struct span event)
     return store_kv(s, span_of(key), &value) ? id.len : 0;
 }
 
-/* Sets a row's production from its event. Returns false if memory runs out. */
+/* Sets the production (the show that the event is a date of) in a report row, from the row's event
+ * ID. Returns false if memory runs out. */
 static bool set_production(struct report_run *run, const struct store *s, struct report_row *row)
 {
     struct span event = row->fields[REPORT_EVENT];

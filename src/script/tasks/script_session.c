@@ -263,7 +263,7 @@ static int remember_value(lua_State *L)
     return 0;
 }
 
-/* Pushes remember_value() as a closure over the session's globals. */
+/* Pushes the function that stores a statement's result in the session's variable `_`. */
 static void push_remember(lua_State *L, const struct session *x)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, x->env);

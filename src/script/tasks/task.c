@@ -306,6 +306,8 @@ static void trim_traceback(const char *text, struct buf *out)
         }
         len = at - 1;
     }
+    /* The runtime calls the user's script through its local `chunk`. Show that frame as the main
+     * chunk. */
     size_t tail = sizeof chunk - 1;
     bool main = len >= tail && memcmp(text + len - tail, chunk, tail) == 0;
     buf_put(out, text, main ? len - tail : len);
@@ -503,7 +505,7 @@ void task_start_now(struct task *t)
     }
 }
 
-/* Calls the halt callback once no task is left. */
+/* Calls the callback that scripts_halt() received, once no task is left. */
 static void halted_if_done(struct scripts *s)
 {
     void (*cb)(void *arg) = s->halted;
