@@ -1,10 +1,10 @@
-/* Reports the seat and area changes of the oldest in-flight group, just before it commits. The
- * changes are derived from the group's undo records.
+/* Reports the seat and area changes of the oldest uncommitted log entry, just before it commits.
+ * The changes are derived from that entry's undo records.
  *
  * The old and new versions of each order are compared. Places that are only in the old version
  * became free, and places that are only in the new version were free before. Places in both change
- * their status if the order did. A later group may already have removed the event, which is then
- * found in that group's undo record. */
+ * their status if the order did. A later entry may already have removed the event, which is then
+ * found in that later entry's undo records. */
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -15,8 +15,8 @@ struct change_feed {
     bool reported; /* A change has been reported for the current order. */
 };
 
-/* Returns the event with this number. If an in-flight group has removed it, it is found in that
- * group's undo record. */
+/* Returns the event with this number. If an uncommitted log entry has removed the event, it is
+ * taken from that entry's undo records. */
 static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -148,9 +148,9 @@ static void report_details_changed(const struct change_feed *f, const struct ord
     }
 }
 
-/* Calls `cb` for each seat change of the oldest in-flight group. If `with_details` is true, it also
- * reports orders whose customer, metadata, price or ticket types changed while their seats did
- * not. */
+/* Calls `cb` for each seat change of the log entry that is about to commit. If `with_details` is
+ * true, it also reports orders whose customer, metadata, price or ticket types changed while their
+ * seats did not. */
 static void report_group(struct store *s, bool with_details,
                          void (*cb)(void *arg, const struct change *c), void *arg)
 {

@@ -15,7 +15,7 @@
 /* The latest time at which a job can be due: the end of the year 9999. */
 #define JOB_TIME_MS_MAX  253402300799999ull
 
-/* These numbers are stored, so they must never change. */
+/* The states of a job. Their numbers are stored on disk, so they must never change. */
 enum job_state {
     JOB_WAITING, /* The job is new or was retried by an operator. It may be running. */
     JOB_FAILING, /* An attempt has failed, and another one is scheduled. */
@@ -30,8 +30,9 @@ enum job_action {
     /* Adds a job with the data `text` and the deduplication key `request`. `number` is the maximum
      * number of attempts, or 0 for the default. */
     JOB_ADD,
-    /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. Without
-     * an ID, they apply to the first `number` jobs in the state `set`. */
+    /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. If the
+     * effect has no job ID, its `set` is a job state, and the action applies to the first `number`
+     * jobs in that state. */
     JOB_REMOVE,
     JOB_RETRY,
     /* Records a failed attempt with the error message `text`. The next attempt is at `until_ms`. If

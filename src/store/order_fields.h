@@ -41,7 +41,8 @@ enum order_field {
     /* The names of the order's seats and areas at events that have been removed. */
     ORDER_REMOVED_PLACES = 10,
     ORDER_TICKET_STATE = 11, /* See policy/objects/orders/order_tickets.h. */
-    ORDER_TICKETS = 12,      /* The identity of each ticket, and when it was scanned. */
+    /* For each ticket, the data that identifies it and the time at which it was scanned. */
+    ORDER_TICKETS = 12,
     ORDER_PAYMENT_LOCK = 14, /* See lua/engine/payment_attempts.lua. */
     ORDER_FIELDS_END = 32
 };
@@ -105,7 +106,8 @@ struct span store_order_field(const struct store *s, const struct order *o, enum
 /* Decodes the first row of `*value` and advances `*value` past it. Returns false, with a zeroed
  * row, if there is none. */
 bool order_row_next(enum order_field tag, struct span *value, struct order_row *row);
-/* Reads a field of SHAPE_ROW. Returns false, with a zeroed row, if the order does not have it. */
+/* Reads an order field that consists of a single row (SHAPE_ROW), such as the contact details.
+ * Returns false, with a zeroed row, if the order does not have the field. */
 bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
                      struct order_row *row);
 /* Returns when the order was booked, or 0 if it never was or the time is unknown. */
@@ -113,8 +115,8 @@ uint64_t store_order_booked_ms(const struct store *s, const struct order *o);
 
 /* Returns the number of tickets in these places, which is at most ORDER_SEATS_MAX for an order. */
 uint32_t places_tickets(const struct place *places, uint32_t count);
-/* Splits a value of SHAPE_TICKETS into the encoded rows of `tickets` tickets. A ticket without a
- * row gets an empty span. */
+/* Decodes a per-ticket order field (SHAPE_TICKETS) into `rows`, which gets one encoded row for each
+ * of the `tickets` tickets. A ticket without data gets an empty span. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets);
 /* Returns the encoded row of one ticket, counted from 0, or an empty span. */
 struct span order_ticket_row(struct span value, uint32_t ticket);
@@ -135,14 +137,15 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
 size_t order_field_begin(struct buf *out, enum order_field tag);
 void order_field_end(struct buf *out, size_t start);
 void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row);
-/* Appends a value of SHAPE_TICKETS, given the encoded row of each ticket. */
+/* Encodes a per-ticket order field (SHAPE_TICKETS) from the encoded row of each ticket, and appends
+ * it to `out`. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets);
 /* Appends `fields` with `patch` applied. Neither may point into `out`. */
 void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 
 /* ---- Orders from before feature level 3 (order_note.c) ---- */
 
-/* An order without ORDER_TYPED stores the fields up to this tag in its legacy JSON note. */
+/* The highest tag of the fields that an unmigrated order stores in its legacy JSON note. */
 #define ORDER_NOTE_LAST      ORDER_NOTE_REST
 #define ORDER_NOTE_PREFIX    "\1order:"
 #define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
@@ -159,8 +162,9 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
 
 /* Returns the number of orders that have not been migrated to typed fields. */
 uint64_t store_untyped_orders(const struct store *s);
-/* Returns the next order without ORDER_TYPED, or NULL if there is none among the next few thousand
- * orders. `*cursor` may start with any value, and wraps around at the end. */
+/* Finds the next order that has not been migrated to typed fields, starting at slot `*cursor`.
+ * Returns NULL if there is none among the next few thousand slots. `*cursor` may start with any
+ * value, and wraps around at the end. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
 /* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
  * open transaction. This requires feature level 3. Returns 0, or an error of store_do() with the

@@ -24,7 +24,8 @@ struct store *store_new(void)
 static void free_tree(struct store *s, struct tree_node *n,
                       void (*free_node)(struct store *, void *))
 {
-    /* Rotate left children up to avoid recursion. */
+    /* Free the tree without recursion: rotate it until the root has no left child, and then free
+     * the root. */
     while (n != NULL) {
         struct tree_node *left = n->left;
         if (left != NULL) {
@@ -111,10 +112,10 @@ void store_free(struct store *s)
     mem_free(s);
 }
 
-/* Returns the store's clock, which is the time of its latest group of changes. */
+/* Returns the store's clock, which is the time of the newest applied log entry. */
 uint64_t store_time_ms(const struct store *s) { return s->time_ms; }
 
-/* Returns the log index of the store's latest group of changes. */
+/* Returns the index of the newest log entry that has been applied to the store. */
 uint64_t store_index(const struct store *s) { return s->index; }
 
 /* Blocks or unblocks one seat without a log entry, to test the detection of divergence. The digest

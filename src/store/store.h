@@ -91,8 +91,8 @@ struct order {
     uint8_t flags;    /* ORDER_TYPED or 0. */
     /* The ID of the order's customer. It has customer_len bytes and is not NUL-terminated. */
     const char *customer;
-    /* This and the following members were added with feature level 3. Their raw bytes are hashed
-     * into the digest. */
+    /* The members from here on were added with feature level 3. Their raw bytes are hashed into the
+     * store's digest. */
     uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
     uint32_t spare; /* Padding, always 0. */
@@ -179,18 +179,21 @@ void store_tx_undo_to(struct store *s, size_t mark);
 struct span store_tx_effects(const struct store *s);
 void store_tx_end(struct store *s);
 void store_tx_undo(struct store *s);
-void store_group_seal(struct store *s);   /* Closes the open group, which is then in flight. */
-void store_group_cancel(struct store *s); /* Undoes and discards the open group. */
-void store_group_commit(struct store *s); /* Commits the oldest in-flight group. */
-void store_undo_all(struct store *s);     /* Undoes the open group and all in-flight groups. */
+/* Ends the changes for one log entry. They stay applied but uncommitted. */
+void store_group_seal(struct store *s);
+/* Undoes the changes of the log entry that is being built. */
+void store_group_cancel(struct store *s);
+/* Makes the changes of the oldest uncommitted log entry permanent. */
+void store_group_commit(struct store *s);
+void store_undo_all(struct store *s); /* Undoes the changes of all uncommitted log entries. */
 unsigned store_groups_in_flight(const struct store *s);
 
-/* A change in the status of a seat or of standing places. store_changes() reports the changes of
- * the oldest in-flight group, in order, for watchers and commit hooks. Call store_changes() just
- * before store_group_commit(). */
+/* A change in the status of a seat or of standing places. store_changes() reports these for the log
+ * entry that is about to commit, in order. Call it just before store_group_commit(). */
 struct change {
-    const struct event *event; /* The event, which a later group may already have removed. */
-    uint32_t number;           /* Seat number, or PLACE_AREA | area number. */
+    /* The event. A later, uncommitted log entry may already have removed it. */
+    const struct event *event;
+    uint32_t number; /* Seat number, or PLACE_AREA | area number. */
     uint32_t count;
     uint8_t from, to;          /* Old and new enum seat_status. */
     const struct order *order; /* The order concerned, or NULL for a block or unblock. */
@@ -199,7 +202,7 @@ void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c
 /* Like store_changes(), but also reports orders that kept their places while their customer,
  * metadata, price or ticket types changed. Those places are reported with a count of 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* Reports the events that the oldest in-flight group removed. */
+/* Calls `cb` for each event that is removed by the log entry that is about to commit. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);
 
@@ -210,15 +213,15 @@ void store_replay(struct store *s);
 
 /* ---- Reading ---- */
 
-/* Returns a hash of the whole state, which replicas compare. It excludes the time, which each log
- * entry carries itself, so beginning a group does not change the digest. */
+/* Returns a hash of the whole state, which replicas compare to detect divergence. The store's time
+ * is not included, so starting a new log entry does not change the hash. */
 uint64_t store_digest(const struct store *s);
-uint64_t store_time_ms(const struct store *s); /* Time of the newest applied group. */
-uint64_t store_index(const struct store *s);   /* Log index of the newest applied group. */
-/* Returns the index of the newest log entry that the current state depends on. The open group
- * counts only once it has changed something. If `undone` is true, the open transaction is ignored
- * because the caller will undo it. Entries that do not reach the store, such as a new leader's
- * first entry, are never returned. */
+uint64_t store_time_ms(const struct store *s); /* Time of the newest applied log entry. */
+uint64_t store_index(const struct store *s);   /* Index of the newest applied log entry. */
+/* Returns the index of the newest log entry that the current state depends on. The entry that is
+ * being built counts only once it has changed something. If `undone` is true, the open transaction
+ * is ignored because the caller will undo it. Entries that do not reach the store, such as a new
+ * leader's first entry, are never returned. */
 uint64_t store_index_shown(const struct store *s, bool undone);
 /* Blocks or unblocks one seat without an effect, so that this replica diverges. It is only for
  * tests and `debug tamper`. */

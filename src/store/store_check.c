@@ -237,9 +237,9 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
     }
 }
 
-/* Checks an event's linked list of orders, and its `extra` array of orders whose first place is at
- * another event. It also adds the orders' standing places to the per-area counts in `use`, and
- * flags in `over` each area whose capacity an order was allowed to exceed. */
+/* Verifies both indexes of an event's orders: the linked list, and the `extra` array of orders
+ * whose first place is at another event. Along the way, it counts the orders' standing places per
+ * area in `use`, and sets over[area] if an order was allowed to exceed that area's capacity. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {
@@ -373,8 +373,8 @@ uint64_t digest_sum(const struct store *s)
     return sum;
 }
 
-/* Returns the digest for a given sum of object hashes, by mixing in the counters that later effects
- * depend on. The time is left out. Each log entry carries its own time, which entry_apply() checks
+/* Computes the store's digest from `sum`, the sum of all object hashes, and from the counters that
+ * number new orders, events and names. The time is not included, because entry_apply() checks it
  * separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum)
 {

@@ -63,11 +63,13 @@ struct store {
     struct ring results;
     struct ledger ledger;
 
-    /* Ring buffer of uncommitted groups, oldest first. The newest may still be open. */
+    /* Ring buffer with one group of undo records for each uncommitted log entry, oldest first. The
+     * newest group may still be receiving changes. */
     struct undo_group *groups;
     unsigned groups_cap, groups_first, groups_len;
     bool group_open, tx_open, rewound;
-    size_t tx_start; /* Index of the open transaction's first undo record in the open group. */
+    /* Position of the open transaction's first undo record in the newest group of undo records. */
+    size_t tx_start;
     uint32_t effect_start;
     struct buf effects;
     uint64_t time_before_rewind,
@@ -102,7 +104,8 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
 uint64_t digest_sum(const struct store *s); /* Recomputes store.sum from all objects. */
 uint64_t digest_of(const struct store *s, uint64_t sum);
 
-/* The snapshot's write barrier (snapshot_write.c). Call these before an object changes. */
+/* Call these before an object changes. They write its old version to the snapshot in progress, if
+ * there is one (snapshot_write.c). */
 void snapshot_before_order(struct store *s, uint32_t slot);
 void snapshot_before_event(struct store *s, struct event_object *ev);
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev);

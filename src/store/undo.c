@@ -165,9 +165,9 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     }
 }
 
-/* Lets the snapshot in progress save the object that the undo record `u` is about to change. When a
- * snapshot begins, this is also called for every uncommitted record. The store shows its committed
- * state at that time, so the record's event may not exist yet. */
+/* Lets the snapshot in progress save the object that the undo record `u` is about to change. This
+ * is also called for every uncommitted change when a snapshot begins. The store is then rewound to
+ * its committed state, so the event that `u` refers to may not exist. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {
@@ -199,8 +199,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-/* Applies the undo record that apply_change() has just written past the end of the open group, and
- * makes it part of the group. */
+/* Applies a new change and keeps its undo record. apply_change() has already written that record
+ * into the first unused element of the newest group's array. */
 void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);
@@ -289,7 +289,7 @@ static void undo_newest_group(struct store *s)
     s->groups_len--;
 }
 
-/* Undoes and discards the open group of changes. */
+/* Undoes and discards the changes of the log entry that is being built or applied. */
 void store_group_cancel(struct store *s)
 {
     ASSERT(s->group_open && !s->rewound);
@@ -298,7 +298,8 @@ void store_group_cancel(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Makes the oldest uncommitted group of changes permanent by discarding its undo records. */
+/* Makes the changes of the oldest uncommitted log entry permanent by discarding their undo
+ * records. */
 void store_group_commit(struct store *s)
 {
     ASSERT(s->groups_len > (s->group_open ? 1u : 0u) && !s->rewound);
@@ -322,7 +323,7 @@ void store_undo_all(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Returns the number of groups of changes that are closed but not yet committed. */
+/* Returns the number of log entries that are completely applied but not yet committed. */
 unsigned store_groups_in_flight(const struct store *s)
 {
     return s->groups_len - (s->group_open ? 1 : 0);
@@ -407,6 +408,8 @@ void store_tx_undo(struct store *s)
 
 /* ---- Rewinding to the committed state ---- */
 
+/* Temporarily reverts all uncommitted changes, newest first, so that reads see the committed state.
+ * store_replay() applies them again. */
 void store_rewind(struct store *s)
 {
     ASSERT(!s->rewound);

@@ -9,19 +9,22 @@ enum undo_kind {
      * one. */
     UNDO_ORDER,
     UNDO_RENUMBER, /* Like UNDO_ORDER, but only the seat numbers changed, for a new chart. */
-    UNDO_SEAT,     /* Seat `word` of event `number` was blocked or unblocked. */
-    UNDO_EVENT,    /* An event was added or removed. */
-    UNDO_BODY,     /* An event's settings or chart changed, which replaces its struct body. */
-    UNDO_TOUCH,    /* An event's `index` or `sold` field changed. */
-    UNDO_CHART,    /* A chart was added, removed or replaced. */
+    /* A seat was blocked or unblocked. The record's `number` is the event, and `word` is the
+     * seat. */
+    UNDO_SEAT,
+    UNDO_EVENT, /* An event was added or removed. */
+    UNDO_BODY,  /* An event's settings or chart changed, which replaces its struct body. */
+    UNDO_TOUCH, /* An event's `index` or `sold` field changed. */
+    UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,
-    /* The value of the key `old` changed in place: the eight bytes at offset `word` were XORed with
-     * `new`. */
+    /* Eight bytes of a stored value were changed in place. In the record, `old` is the key-value
+     * node, `word` is the offset of the bytes, and `new` is the mask that they were XORed with. */
     UNDO_KV_PATCH,
-    UNDO_RESULT,      /* A result was added. */
-    UNDO_RESULT_DROP, /* The `word` oldest results were dropped. */
-    UNDO_NAME,        /* A name was interned. */
-    UNDO_POLICY,      /* A policy was added. `old` is the policy that it evicted, if any. */
+    UNDO_RESULT, /* A result was added. */
+    /* The oldest request results were dropped. The record's `word` is their count. */
+    UNDO_RESULT_DROP,
+    UNDO_NAME,   /* A name was interned. */
+    UNDO_POLICY, /* A policy was added. `old` is the policy that it evicted, if any. */
     UNDO_RECORD,
     /* A ledger entry was added for the order in slot `number`. `word` is the serial of that order's
      * previous entry, and `flags_new` is 1 if a refund for the order is outstanding. */
@@ -30,10 +33,12 @@ enum undo_kind {
 
 struct undo {
     uint8_t kind;
-    uint8_t flags_old, flags_new; /* For UNDO_TOUCH, the event's `sold` flag. */
-    uint32_t effects_at; /* Offset of the causing effect in the transaction's encoded effects. */
-    uint32_t number;     /* Order slot or event number. */
-    uint32_t word;       /* Seat number or result count. */
+    /* For UNDO_TOUCH: whether the event had ever had an order, before and after the change. */
+    uint8_t flags_old, flags_new;
+    /* Offset of the effect that caused this change, in the transaction's encoded effects. */
+    uint32_t effects_at;
+    uint32_t number; /* Order slot or event number. */
+    uint32_t word;   /* Seat number or result count. */
     union undo_side {
         void *p;
         uint64_t u;
@@ -50,8 +55,8 @@ bool undo_reserve(struct store *s, size_t count);
 /* Applies (`forward`) or reverts an undo record. It never allocates, so it cannot fail. `first` is
  * true when the change is made for the first time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Applies the undo record that apply_change() has just written past the end of the open group, and
- * makes it part of the group. */
+/* Applies a new change and keeps its undo record. apply_change() has already written that record
+ * into the first unused element of the newest group's array. */
 void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Lets a snapshot in progress save the object that u is about to change. */

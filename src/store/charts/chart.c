@@ -310,8 +310,8 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
-/* Returns true if the index has an exact match for `name` that is not entry number `self`. Pass -1
- * as `self` to accept any entry. */
+/* Returns true if the index contains exactly `name` for an entry other than number `self`. Pass -1
+ * as `self` to exclude no entry. */
 static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
                                struct span name, int64_t self)
 {

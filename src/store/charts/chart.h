@@ -87,8 +87,8 @@ struct chart_builder;
 struct chart_builder *chart_builder_new(void);
 void chart_builder_free(struct chart_builder *b);
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e);
-int64_t chart_add_category(struct chart_builder *b, struct span name,
-                           struct error *e); /* Reuses a category of the same name. */
+/* Adds a category, or returns the number of the existing category with this name. */
+int64_t chart_add_category(struct chart_builder *b, struct span name, struct error *e);
 int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t section, struct error *e);
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e);
 int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, struct error *e);

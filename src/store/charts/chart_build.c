@@ -34,9 +34,9 @@ struct chart_builder {
     struct buf sections, categories, tables, row_names; /* Lists of length-prefixed names. */
     uint32_t sections_count, categories_count, tables_count, rows_count, seats, areas_count;
     struct buf rows;       /* Array of struct builder_row. */
-    struct buf attrs;      /* One u16 per seat. */
+    struct buf attrs;      /* Each seat's category and flags, packed into a u16. */
     struct buf seat_table; /* One u32 per seat, which identifies its table. */
-    struct buf xs, ys;     /* One f32 per seat. */
+    struct buf xs, ys;     /* Each seat's coordinates, as 32-bit floats. */
     struct buf areas;      /* Array of struct chart_area. The names are in `area_names`. */
     struct name_set labels, aliases, area_names;
     unsigned has;

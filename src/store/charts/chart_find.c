@@ -44,6 +44,8 @@ static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 
 static uint32_t tag_of_hash(uint64_t hash) { return (uint32_t)hash & ~INDEX_NUMBER_MASK; }
 
+/* Allocates an empty hash index that is at most 4/5 full with `n` names. Returns false if out of
+ * memory. */
 bool chart_index_init(struct chart_index *ix, uint32_t n)
 {
     ASSERT(n < INDEX_NUMBER_MASK);

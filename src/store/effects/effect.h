@@ -22,7 +22,7 @@
     X(EFFECT_CONFIRM, 6)      /* books a hold that has not expired */                              \
     X(EFFECT_EXTEND, 7)                                                                            \
     X(EFFECT_FINISH, 8) /* releases, cancels or expires all or some places */                      \
-    X(EFFECT_RESEAT, 9) /* changes an order's places, or swaps with order id2 */                   \
+    X(EFFECT_RESEAT, 9) /* changes an order's seats, or swaps two orders' seats */                 \
     X(EFFECT_SPLIT, 10) /* moves some places to a new order */                                     \
     X(EFFECT_AMEND, 11) /* changes an order's metadata or price */                                 \
     X(EFFECT_BLOCK, 12)                                                                            \
@@ -65,20 +65,23 @@ enum {
 struct effect {
     enum effect_kind kind;
     unsigned set; /* SET_* flags. */
-    /* The chart, event, order or customer ID, the key, or the name of the record or emitted
-     * message. */
+    /* The ID of the object that the effect acts on: a chart, event, order, customer, key or cluster
+     * record. For EFFECT_EMIT, it is the name of the message. */
     struct span id;
-    /* A second ID. It is the chart for event put, set and rechart, the new order for a split, and
-     * the new customer ID for forget. For a reseat, it is the order to exchange seats with, and for
-     * a result, the order that the request affected. */
+    /* A second ID, whose meaning depends on the effect:
+     * - EFFECT_EVENT_PUT, EFFECT_EVENT_SET and EFFECT_EVENT_RECHART: the chart.
+     * - EFFECT_SPLIT: the new order.
+     * - EFFECT_FORGET: the customer's new, anonymous ID.
+     * - EFFECT_RESEAT: the order to exchange seats with.
+     * - EFFECT_RESULT: the order that the request affected. */
     struct span id2;
-    struct span id3; /* Result: the second order. */
+    struct span id3; /* For EFFECT_RESULT, a second order that the request affected. */
     /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
      * policy bundle, a record's value or emitted data (JSON). For rechart, it has one varint per
      * seat of the old chart: the seat's new number + 1, or 0 if it has none. */
     struct span text;
-    /* A patch for the order's optional fields (order_fields.h). It is used by the effects take,
-     * reseat, order fields and migrate. */
+    /* Changes to the order's optional fields, encoded as a patch (order_fields.h). It is used by
+     * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */
     struct span fields;
     struct span ruleset, currency;
     struct span customer; /* The customer ID, for EFFECT_TAKE and EFFECT_GIVE. */
@@ -86,7 +89,8 @@ struct effect {
      * author. */
     struct span user, request;
     struct span sha256; /* For EFFECT_POLICY_PUT, the policy's hash in hex. */
-    /* The seats and standing places for a take, partial finish, reseat, split, block or unblock. */
+    /* The seats and standing places that the effect reserves, releases, moves to, splits off,
+     * blocks or unblocks. */
     const struct place *places;
     /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
      * ignores place.type. */
@@ -100,27 +104,33 @@ struct effect {
     /* The hold's expiry time, for EFFECT_TAKE and EFFECT_EXTEND. If it is 0, EFFECT_TAKE books the
      * order directly. */
     uint64_t until_ms;
-    uint64_t args_digest; /* Result: hash of the request's arguments. */
+    uint64_t args_digest; /* For EFFECT_RESULT, a hash of the request's arguments. */
     /* EFFECT_RESULT_DROP drops the results from before this time. For EFFECT_ORDER_FIELDS and
      * EFFECT_ORDER_MIGRATE, it is the order's booking time, or 0 to leave that unchanged. */
     uint64_t time_ms;
-    /* The order's total price for a take, reseat or amend. For a split, the new order's price. */
+    /* The order's total price, for EFFECT_TAKE, EFFECT_RESEAT and EFFECT_AMEND. For EFFECT_SPLIT,
+     * it is the price of the new order. */
     int64_t price;
-    int code;  /* Result: 0 or an enum error_code. Finish: an enum order_status. */
+    /* For EFFECT_RESULT, 0 or an enum error_code. For EFFECT_FINISH, the order's final status. */
+    int code;
     bool open; /* Whether the event is open for sale, for EFFECT_EVENT_PUT and EFFECT_EVENT_SET. */
-    bool unjudged; /* Take and reseat: the rules were skipped (rules=false). */
-    bool overbook; /* Take and reseat: an area's capacity may be exceeded. */
-    bool late;     /* EFFECT_TAKE books or holds the seats of the expired order `id` again. */
-    /* With this flag, EFFECT_TAKE gives the new order the flag ORDER_TYPED, and EFFECT_EVENT_REMOVE
-     * saves the names of the event's seats in its orders. It requires feature level 3. */
+    /* For EFFECT_TAKE and EFFECT_RESEAT: the policy's rules were skipped (rules=false). */
+    bool unjudged;
+    /* For EFFECT_TAKE and EFFECT_RESEAT: a standing area's capacity may be exceeded. */
+    bool overbook;
+    /* For EFFECT_TAKE: `id` is an expired order, whose seats are held or booked again. */
+    bool late;
+    /* Selects the order format of feature level 3. EFFECT_TAKE then creates an order with typed
+     * fields (ORDER_TYPED), and EFFECT_EVENT_REMOVE saves the event's seat names in its orders. */
     bool typed;
     /* For EFFECT_LEDGER (ledger.h), `code` is an enum ledger_kind, `price` is the amount and `text`
      * is the reference. `number` is the serial of the payment to refund or transfer, and `id2` is
      * the order that receives a transfer. A nonzero `time_ms` backdates the entry. The store
      * derives the sale lines from the order. */
-    /* A sale or payment: true if the client handles the order's money outside Usher. */
+    /* For a sale or payment in the ledger: true if the order is paid outside Usher. */
     bool elsewhere;
-    /* A sale or payment: non-refundable charges to add to the order's account.kept. */
+    /* For a sale or payment in the ledger: the amount of non-refundable charges that the venue
+     * keeps. It is added to the order's account.kept. */
     int64_t kept;
     struct span method; /* The payment method. Empty means LEDGER_ELSEWHERE. */
 };
@@ -166,7 +176,7 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
                struct error *e);
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e);
 
-/* Applies a committed log entry as one sealed group. The caller then calls store_changes() and
+/* Applies a committed log entry to the store. The caller then calls store_changes() and
  * store_group_commit(). Returns ERR_CONFLICT if the entry's digest differs from the store's, which
  * means that this replica or the leader has diverged, or ERR_CORRUPT if an effect is malformed or
  * rejected. On error the store is unchanged. */

@@ -28,7 +28,8 @@
 /* How a member of struct effect is stored in memory and in the log. */
 enum member_type { T_SPAN, T_FLAG, T_U16, T_U32, T_U64, T_FIXED_U64, T_I64, T_PLACES };
 
-/* T_U16 is an int or unsigned member whose value fits in 16 bits. */
+/* The members of struct effect that can be encoded, each with its ID and its type. T_U16 is an int
+ * or unsigned member whose value fits in 16 bits. */
 #define MEMBER_MAP(X)                                                                              \
     X(M_ID, T_SPAN, id)                                                                            \
     X(M_ID2, T_SPAN, id2)                                                                          \
@@ -74,8 +75,9 @@ static const struct member_layout {
 #undef X
 };
 
-/* `members_by_kind` gives the fields of each kind of effect. It defines the log format, so fields
- * may only be appended. Frequent fields come first, so that `present` usually fits in one byte. */
+/* `members_by_kind` lists the fields of each kind of effect. It defines the log format, so fields
+ * may only be appended. Frequent fields come first, so that the bit mask of the fields that are
+ * present usually fits in one byte. */
 #define MEMBERS_MAX 14
 static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_CHART_PUT] = { M_ID, M_TEXT },

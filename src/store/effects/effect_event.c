@@ -288,9 +288,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
     return 0;
 }
 
-/* Converts the seat and area numbers in all of an event's orders to those of its new chart. That
- * can remove an order from the event's `extra` array or move it to another event's list, so the
- * array is traversed backward and each list link is read in advance. */
+/* Converts the seat and area numbers in all of an event's orders to those of its new chart. An
+ * ended order can lose all its seats at the event, which removes it from the event's indexes during
+ * the loops. The array is therefore traversed backward, and each list link is read in advance. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {

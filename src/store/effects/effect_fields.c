@@ -58,8 +58,9 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
     return draft;
 }
 
-/* Deletes the optional fields that have the enum order_field_flag `flag` from an order version that
- * is not installed yet. Returns the version to use instead of `draft`, or NULL if out of memory. */
+/* Deletes those optional fields whose definition has `flag`, such as ERASED_BY_FORGET, from
+ * `draft`, an order version that is not in the store yet. Returns the version to use instead of
+ * `draft`, or NULL if out of memory. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 {
     struct buf patch = BUF_INIT;

@@ -62,8 +62,8 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
 }
 
 /* Adds the job counts in `change` to the stored counts of that queue, and removes the queue if it
- * has no jobs left. `key` holds the counts of all queues of the same owner, and `old` is its
- * current node, or NULL. */
+ * has no jobs left. The counts of all queues of one owner are stored together under `key`. `old` is
+ * the current key-value node of that key, or NULL. */
 static int change_counts(struct store *s, struct span key, struct kv_node *old,
                          const struct job_queue *change, struct error *e)
 {

@@ -1,5 +1,5 @@
-/* Implements the effects that split an order (split) or move orders to another customer (give and
- * forget), and the helper that divides an order's places. */
+/* Implements the effects that split an order (EFFECT_SPLIT), transfer it to another customer
+ * (EFFECT_GIVE) or anonymize a customer's orders (EFFECT_FORGET). */
 #include <string.h>
 
 #include "store/effects/effects_impl.h"

@@ -79,12 +79,13 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e);
  * installed yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
  * They return NULL if out of memory or if the draft is NULL. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
-/* Deletes the draft's optional fields that have `flag`, an enum order_field_flag. */
+/* Deletes those optional fields of the order version `draft` whose definition has `flag`, such as
+ * ERASED_BY_FORGET. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
-/* Copies the per-ticket data of the order version `from` to the matching tickets of the draft. A
- * ticket in a new seat gets the data of a ticket whose seat was released. If the draft has only
- * some of several identical tickets, it gets the data of the first ones, or of the last ones if
- * `keeps_last` is true. */
+/* Copies the per-ticket data of the order version `from` to the matching tickets of its next
+ * version, `draft`. A ticket in a new seat gets the data of a ticket whose seat was released. If
+ * `draft` keeps only some of several identical tickets, it keeps the first ones, or the last ones
+ * if `keeps_last` is true. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
 /* Copies the per-ticket data of the order version `from` to the draft, except for the tickets of

@@ -12,7 +12,8 @@
 struct ledger_page {
     char *data;
     uint32_t cap;
-    /* No entry's time is outside these bounds. An undo does not narrow them. */
+    /* The times of all ledger entries in this page lie within these bounds. Undoing an entry does
+     * not narrow them. */
     uint64_t earliest_ms, latest_ms;
     /* One bit per entry, which is set if the entry is the newest of its order and a refund for that
      * order is still outstanding. */
@@ -272,8 +273,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
-/* Returns the serial of the first ledger entry that the oldest uncommitted group added, and sets
- * *count to how many it added. */
+/* Returns the serial of the first ledger entry that was added by the Raft log entry that is about
+ * to commit, and sets *count to how many it added. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     uint32_t first = s->ledger.count + 1;

@@ -27,7 +27,7 @@
 #define LEDGER_METHOD_BYTES_MAX    64
 #define LEDGER_REFERENCE_BYTES_MAX 255
 
-/* These numbers are stored, so they must never change. */
+/* The kinds of ledger entry. Their numbers are stored on disk, so they must never change. */
 enum ledger_kind {
     LEDGER_SALE,         /* Tickets were sold, changed or cancelled, and no money moved. */
     LEDGER_PAYMENT,      /* The venue received `amount`. The entry may also record a sale. */
@@ -56,7 +56,7 @@ struct ledger_account {
 /* A decoded entry. Its spans are valid until the next write to the store. */
 struct ledger_entry {
     uint32_t serial;
-    uint32_t previous; /* The order's previous entry, or 0. */
+    uint32_t previous; /* The serial of the same order's previous ledger entry, or 0. */
     /* The serial of the payment that this entry refunds or transfers. For a payment, it is the
      * entry's own serial. */
     uint32_t payment;
@@ -95,8 +95,8 @@ const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e);
 
-/* Returns the serial of the first ledger entry that the oldest in-flight group added, and sets
- * *count to how many it added. Like store_changes(), call it just before store_group_commit(). */
+/* Returns the serial of the first ledger entry that was added by the Raft log entry that is about
+ * to commit, and sets *count to how many it added. Call it just before store_group_commit(). */
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial of the newest one. */
 uint32_t ledger_count(const struct store *s);

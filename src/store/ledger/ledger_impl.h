@@ -20,7 +20,8 @@ struct ledger {
 
 /* Appends the entry's stored form. Its serial is implied by its position. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out);
-/* Appends a line to the encoded lines of an entry whose event is `event`. */
+/* Encodes one line of a sale and appends it to `out`. `event` is the event of the ledger entry. The
+ * line's event ID is omitted if it is the same. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out);
 /* Decodes an entry but not its lines. Returns false if it is malformed. */
 bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out);
@@ -32,10 +33,10 @@ struct span ledger_bytes(const struct store *s, uint32_t serial);
 /* Stores `bytes`, the encoding of `entry`, after the newest entry. It is not part of the ledger
  * until ledger_link() adds it. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
-/* Adds the staged entry to the ledger if `present` is true. Otherwise it removes the newest entry,
- * which then counts as staged. `slot` is the slot of the entry's order, or 0 if it has none.
- * `previous` is the order's previous entry, and `owing` is true if a refund is owed after this
- * entry. This never allocates, so undo can use it. */
+/* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
+ * newest entry. `slot` is the slot of the entry's order or 0, and `previous` is the serial of that
+ * order's previous entry. `owing` is true if a refund is outstanding after the entry. It never
+ * allocates, so undo can use it. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
 /* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct span bytes, struct error *e);
@@ -48,7 +49,7 @@ uint64_t ledger_digest_sum(const struct store *s);
 /* Validates an entry against the order's earlier entries, and computes entry->account except for
  * `kept` and `elsewhere`. Returns ERR_BADARG or ERR_CONFLICT if the entry breaks an invariant. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e);
-/* Verifies invariants L1 to L5. */
+/* Verifies every ledger entry against the invariants listed in ledger.h. */
 int ledger_check(const struct store *s, struct error *e);
 
 #endif

@@ -1,5 +1,5 @@
-/* Enforces the ledger's invariants (ledger.h). The same rules admit a new entry and verify a stored
- * one, so a snapshot cannot contain an entry that the store would have rejected. */
+/* Enforces the ledger's invariants (ledger.h). New and stored entries are validated by the same
+ * rules, so a snapshot cannot contain an entry that the store would have rejected. */
 #include "store/ledger/ledger_impl.h"
 
 #include "base/text.h"

@@ -20,7 +20,7 @@
 
 static uint64_t id_hash(struct span id) { return hash64(id.data, id.len); }
 
-/* Returns the hash of the ID of event number `n`, for the hash table of the store `arg`. */
+/* Hash table callback that returns the hash of the ID of event number `n`. `arg` is the store. */
 static uint64_t event_hash_of(const void *arg, uint32_t n)
 {
     return id_hash(event_at(arg, n)->pub.id);
@@ -220,8 +220,9 @@ static uint64_t body_hash(const struct event_object *ev)
                            (uint64_t)b->currency_len << 8 | b->open);
 }
 
-/* Returns the digest contribution of an event's `index` and `sold` fields. They are hashed
- * separately from the event's settings, so that the update on every booking is cheap. */
+/* Returns the digest contribution of the event's fields that orders change: the log index of its
+ * last change, and whether it has had an order. They are hashed separately from the event's
+ * settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));

@@ -52,7 +52,8 @@ static uint64_t read_digits(const char *text, size_t count)
 
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
-    /* The log index has 48 bits, so its ten digits also hold the two highest bits of `sequence`. */
+    /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. The two
+     * highest bits of `sequence` do not fit, so they share the digits of the 48-bit log index. */
     put_digits(out, TIME_DIGITS, due_ms);
     put_digits(out + TIME_DIGITS, 10, index << 2 | sequence >> 30);
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
@@ -333,6 +334,8 @@ bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state 
     return false;
 }
 
+/* Reads the job in `state` that is due next after the job `after`, or the first one if `after` is
+ * NULL. Waiting jobs are sorted by their IDs, and failing jobs by separate schedule keys. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out)
 {

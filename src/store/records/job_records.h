@@ -17,8 +17,9 @@ struct span job_record_key(struct job_key *k, const struct job *job);
 struct span job_schedule_key(struct job_key *k, const struct job *job);
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
 struct span job_owner_key(struct job_key *k, struct span owner);
-/* Builds the key that marks a queue, an owner or all jobs as paused. An owner's key is a prefix of
- * its queues' keys, and the key for all jobs is a prefix of both. */
+/* Builds the key that marks jobs as paused: those of one queue, all of an owner's if `name` is
+ * empty, or all jobs if `owner` is empty too. The key of a wider pause is a prefix of the keys of
+ * the pauses that it covers. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);

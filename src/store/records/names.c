@@ -7,14 +7,16 @@
 
 static uint64_t text_hash(struct span text) { return hash64_seed(text.data, text.len, SEED_NAME); }
 
-/* Returns the hash of name number `n`, for the hash table of the store `arg`. */
+/* Hash table callback that returns the hash of the interned string with number `n`. `arg` is the
+ * store. */
 static uint64_t name_hash_of(const void *arg, uint32_t n)
 {
     const struct name *name = ((const struct store *)arg)->names[n];
     return text_hash(span_make(name->text, name->len));
 }
 
-/* Returns the field that links name number `n` in the hash table's overflow chain. */
+/* Hash table callback that returns the overflow chain link of the interned string with number `n`.
+ * `arg` is the store. */
 static uint32_t *name_chain(const void *arg, uint32_t n)
 {
     return &((const struct store *)arg)->names[n]->chain;

@@ -22,7 +22,8 @@ struct order_record {
     uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
     uint32_t ledger; /* Serial of the order's newest ledger entry, or 0. */
-    uint32_t unused; /* Keeps `pos` in the last four bytes. */
+    /* Padding that puts `pos` in the last four bytes, where the pool keeps its free-list link. */
+    uint32_t unused;
     /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
     uint32_t pos;
 };
@@ -61,7 +62,8 @@ struct chart_cell {
     struct tree_node node; /* Node in store.charts, keyed by chart ID. */
     struct chart *chart;
     uint64_t hash; /* Hash of the ID and the content. */
-    /* References from the tree or an undo record, from event bodies and from a snapshot. */
+    /* The number of references, which come from store.charts, undo records, event settings and a
+     * snapshot in progress. */
     uint32_t refs;
     uint32_t used; /* Number of events that currently use the chart. */
     char id[];
@@ -71,11 +73,12 @@ struct chart_cell {
  * one, unless the chart changed. */
 struct body {
     struct chart_cell *chart;
-    uint32_t *seats; /* One word per seat (see seats.c). */
+    uint32_t *seats; /* The packed state of each seat (see seats.c). */
     struct area_use *areas;
-    /* The event's seat counts, saved while this body is not current. */
+    /* The event's seat counts, which are saved here while another version of its settings is
+     * current. */
     uint32_t counts[SEAT_STATUS_COUNT];
-    uint64_t seat_sum; /* The event's sum of seat hashes, saved while this body is not current. */
+    uint64_t seat_sum; /* The sum of the event's seat hashes, saved in the same way as `counts`. */
     bool open;
     uint8_t ruleset_len, currency_len;
     uint32_t attributes_len;
@@ -95,16 +98,18 @@ struct event_object {
     uint32_t extra_len, extra_cap;
     uint32_t next, prev; /* List of all events, by number. */
     uint32_t chain; /* Next event number in the overflow chain of the hash table of event IDs. */
-    uint32_t fields_epoch; /* Epoch of the last snapshot that wrote the event's own fields. */
-    uint32_t blocked_seats_epoch; /* Epoch of the last snapshot that wrote its blocked seats. */
+    /* The number (epoch) of the last snapshot that wrote the event's settings. */
+    uint32_t fields_epoch;
+    /* The number (epoch) of the last snapshot that wrote the event's blocked seats. */
+    uint32_t blocked_seats_epoch;
     uint8_t id_len;
     char id[];
 };
 
 struct kv_node {
     struct tree_node node; /* Node in store.kv. */
-    /* A snapshot skips this node if its epoch equals this value, which means that it has already
-     * written the node or began before the node was created. */
+    /* The number (epoch) of the last snapshot that has handled this key. That snapshot skips the
+     * key, because it has already written it or began before the key was set. */
     uint32_t epoch;
     uint32_t value_len;
     char text[]; /* The key, followed by the value. */
@@ -117,8 +122,8 @@ struct result_entry {
     uint32_t args[2], index_low, time_low;
     uint16_t index_high, time_high;
     uint16_t code, spare;
-    /* The slots of up to two orders that the request affected. Each serial shows whether the slot
-     * still holds the same order. */
+    /* The slots and serials of up to two orders that the request affected. Slots are reused, so the
+     * serial is needed to check that a slot still holds the same order. */
     uint32_t slot[2], serial[2];
     uint32_t chain;
 }; /* 60 bytes, because no field needs more than 4-byte alignment. */
@@ -128,8 +133,10 @@ struct ring {
     struct result_entry **pages; /* Circular array of pages. Its size is a power of two. */
     uint32_t pages_cap;
     uint64_t head, tail; /* The current results are at positions [head, tail). */
-    uint64_t committed;  /* The value of `head` in the committed state. */
-    uint64_t keep;       /* Oldest position still in memory, which a snapshot may need. */
+    uint64_t committed;  /* The position of the oldest result if uncommitted drops are ignored. */
+    /* The position of the oldest result that is still in memory. A snapshot may need results that
+     * were already dropped. */
+    uint64_t keep;
 };
 
 struct name {

@@ -39,10 +39,11 @@ static inline struct customer *customer_of(const struct order *o)
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
-/* Returns the pool number of the counter of a customer's places at an event, or 0 if there is
- * none. */
+/* Looks up the counter of a customer's held and booked places at an event. Returns its index in
+ * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
-/* Returns the pseudo customer number under which all places of a ticket type are counted. */
+/* Returns the fake customer number that stands for a ticket type. This lets the per-customer
+ * counters also count the places of each ticket type. */
 static inline uint32_t ticket_type_customer(uint32_t type) { return 0x80000000u | type; }
 
 /* ---- Orders (orders.c) ---- */
@@ -92,7 +93,8 @@ static inline void mark_slot_changed(struct store *s, uint32_t slot)
 }
 
 /* ---- Lists of all orders, by event and by customer (order_links.c) ---- */
-/* Returns the position in the event's `extra` array at which an order with this serial belongs. */
+/* Returns the position at which an order with this serial belongs in ev->extra, the sorted array of
+ * the event's orders whose first place is at another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial);
 bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);

@@ -27,9 +27,9 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
     return &r->pages[(at >> RING_SHIFT) & (r->pages_cap - 1)][at & (RING_PAGE - 1)];
 }
 
-/* The hash table identifies an entry by the low 31 bits of its position, plus one because 0 is
- * reserved. There are fewer than 2^31 entries from `keep` to `tail`, so the full position can be
- * recovered. */
+/* The hash table identifies a result by the low 31 bits of its position in the ring, plus one
+ * because 0 is reserved. Fewer than 2^31 results are in memory at a time, so the full position can
+ * be recovered. */
 #define NUMBER_MASK 0x7fffffffu
 
 /* Converts a result's position in the ring to its nonzero number in the hash table. */
@@ -46,13 +46,15 @@ static uint64_t key_hash(const struct result_entry *r)
     return (uint64_t)r->key[1] << 32 | r->key[0];
 }
 
-/* Returns the key hash of result number `n`, for the hash table of the store `arg`. */
+/* Hash table callback that returns the hash of the request result with number `n`. `arg` is the
+ * store. */
 static uint64_t result_hash_of(const void *arg, uint32_t n)
 {
     return key_hash(result_at(arg, position_of(arg, n)));
 }
 
-/* Returns the field that links result number `n` in the hash table's overflow chain. */
+/* Hash table callback that returns the overflow chain link of the request result with number `n`.
+ * `arg` is the store. */
 static uint32_t *result_chain(const void *arg, uint32_t n)
 {
     return &result_at(arg, position_of(arg, n))->chain;

@@ -172,7 +172,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         total += p->count;
     }
     if (rc != 0) {
-        done--; /* The rejected place was not marked. */
+        done--; /* The place that failed the check was not changed, so it needs no restoring. */
     } else if (total > ORDER_SEATS_MAX) {
         rc = error_set(e, ERR_TOOBIG, "the order has %llu places, but the limit is %d",
                        (unsigned long long)total, ORDER_SEATS_MAX);

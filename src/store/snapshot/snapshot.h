@@ -35,8 +35,8 @@
 enum block_type { BLOCK_META = 1, BLOCK_ITEMS, BLOCK_BLOB, BLOCK_DATA, BLOCK_END };
 
 enum item_kind {
-    ITEM_CHART,  /* Written as a BLOB. */
-    ITEM_POLICY, /* Written as a BLOB. */
+    ITEM_CHART, /* Too large for an item, so it is written as a BLOCK_BLOB and BLOCK_DATA blocks. */
+    ITEM_POLICY, /* Written in separate blocks, like ITEM_CHART. */
     ITEM_NAME,
     ITEM_RECORD,
     ITEM_EVENT,
@@ -113,7 +113,7 @@ struct store_loader {
     bool head_seen, meta_seen, ended;
     struct snapshot_meta meta;
     uint64_t counts[ITEM_KINDS];
-    /* The large object that is being read. */
+    /* The state of the chart or policy that is being read, which spans several blocks. */
     bool blob_open;
     enum item_kind blob_kind;
     uint64_t blob_bytes;

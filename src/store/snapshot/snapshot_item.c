@@ -155,6 +155,9 @@ static uint32_t get_u32(struct reader *r)
     return (uint32_t)v;
 }
 
+/* Decodes an order from a snapshot, except for its places. Its first flags byte holds the status
+ * (bits 0 to 3), `unjudged`, `overbook` and ORDER_ITEM_EXTENDED. Returns false if it is
+ * malformed. */
 bool item_get_order(struct reader *r, struct order_item *out)
 {
     *out = (struct order_item){ .serial = reader_varint(r) };

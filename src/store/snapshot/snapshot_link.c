@@ -218,8 +218,8 @@ static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
     return low;
 }
 
-/* Resolves the order references of all results to slots. A result stores only the low 32 bits of an
- * order's serial, and the high bits are inferred from the store's next serial. */
+/* Finds the slots of the orders that the loaded request results refer to. A result stores only the
+ * low 32 bits of an order's serial, so the high bits are inferred from the store's next serial. */
 static void link_results(struct store_loader *l)
 {
     struct store *s = l->store;

@@ -27,7 +27,9 @@
 #include "base/mem.h"
 #include "store/snapshot/snapshot.h"
 
-#define STEPS_MAX    48 /* Steps per call. A step takes 10 to 50 us with a cold cache. */
+/* The most write_step() calls per store_snapshot_next(). A step takes 10 to 50 us with a cold
+ * cache. */
+#define STEPS_MAX    48
 #define STEP_ORDERS  64
 #define STEP_SLOTS   4096
 #define STEP_KV      64
@@ -57,8 +59,9 @@ struct snapshot {
     enum phase phase;
     bool failed;
     struct buf items;  /* The ITEMS block that is being filled. */
-    struct buf sealed; /* Finished blocks that are ready to be returned. */
-    size_t returned;   /* Bytes of `sealed` that have already been returned. */
+    struct buf sealed; /* Finished blocks that store_snapshot_next() passes to its caller. */
+    /* Bytes of `sealed` that store_snapshot_next() has already passed to its caller. */
+    size_t returned;
     uint64_t checksum;
     uint64_t counts[ITEM_KINDS];
 
@@ -156,8 +159,8 @@ void snapshot_before_event(struct store *s, struct event_object *ev)
     }
 }
 
-/* Writes the blocked seats in the next page of an event's seats and advances *seat. Returns true if
- * more seats remain. */
+/* Writes the blocked seats among the event's next SNAPSHOT_SEATS_PAGE seats, starting at *seat, and
+ * advances *seat. Returns true if more seats remain. */
 static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t *seat)
 {
     uint32_t seats = chart_seats(ev->pub.chart);
@@ -537,6 +540,8 @@ static void write_step(struct snapshot *n)
     }
 }
 
+/* Continues writing a snapshot for a bounded time, and appends up to `bytes` bytes of it to `out`.
+ * Sets *done once the whole snapshot has been returned. */
 int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool *done,
                         struct error *e)
 {

@@ -20,8 +20,8 @@
 #define BUCKET_SLOTS 15
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
-/* The maximum number of buckets. It ensures that the bucket number never uses the top four bits of
- * a hash, which select a bit in the bucket's `marks`. */
+/* The maximum number of buckets. With this limit, the top four bits of a hash never select the
+ * bucket, so they are free for the filter of its overflow chain (see mark_of()). */
 #define BUCKETS_MAX  (1u << 27)
 
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first. */
@@ -35,8 +35,8 @@ struct table_bucket {
 
 #define PAGE_BYTES (sizeof(struct table_bucket) * PAGE_BUCKETS)
 
-/* Returns the bit for this hash in a bucket's `marks`. That 16-bit filter lets a search skip the
- * bucket's overflow chain if the bit is not set. */
+/* Returns the bit that represents this hash in a bucket's `marks`, a 16-bit filter of the hashes in
+ * its overflow chain. A search skips the chain if the bit is not set. */
 static uint16_t mark_of(uint32_t hash) { return (uint16_t)(1u << (hash >> 28)); }
 
 static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
@@ -46,6 +46,8 @@ static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
 
 static uint32_t top_bit(uint32_t v) { return 1u << (31 - __builtin_clz(v)); }
 
+/* Returns the bucket for a hash. With linear hashing, a bucket that has not been split off yet is
+ * replaced by the bucket that it will be split from. */
 static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
     uint32_t m = top_bit(t->buckets);

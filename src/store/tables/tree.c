@@ -33,7 +33,8 @@ int span_compare(struct span a, struct span b)
     }
     int c = 0;
     if (at > 0) {
-        /* The last eight bytes overlap bytes that are already known to be equal. */
+        /* Compare the remaining bytes by loading the last eight. Some of those were already
+         * compared, which is harmless because they are equal. */
         uint64_t x = load_big_endian(a.data + n - sizeof x),
                  y = load_big_endian(b.data + n - sizeof y);
         c = (x > y) - (x < y);
@@ -78,6 +79,8 @@ static uint32_t recount_edge(struct tree_node *t, bool right)
     return total;
 }
 
+/* Inserts a node into the treap. It descends until the node's rank (the hash of its key) is higher
+ * than the subtree's, and splits that subtree into the node's two children. */
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
     n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);
@@ -190,6 +193,8 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
     return best;
 }
 
+/* Returns the node that is `skip` positions after the first key that is not less than `from`, or
+ * NULL. The first loop computes that node's position in the tree, and the second finds the node. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
 {
     uint64_t position = skip;

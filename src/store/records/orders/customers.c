@@ -14,14 +14,16 @@
 
 static uint64_t pair_key(uint32_t event, uint32_t customer) { return hash_mix(event, customer); }
 
-/* Returns the hash of (event, customer) pair number `n`, for the hash table of the store `arg`. */
+/* Hash table callback that returns the hash of the (event, customer) counter with index `n`. `arg`
+ * is the store. */
 static uint64_t pair_hash_of(const void *arg, uint32_t n)
 {
     const struct pair *p = pool_at(&((const struct store *)arg)->pairs, n);
     return pair_key(p->event, p->customer);
 }
 
-/* Returns the field that links pair number `n` in the hash table's overflow chain. */
+/* Hash table callback that returns the overflow chain link of the (event, customer) counter with
+ * index `n`. `arg` is the store. */
 static uint32_t *pair_chain(const void *arg, uint32_t n)
 {
     return &((struct pair *)pool_at(&((const struct store *)arg)->pairs, n))->chain;
@@ -118,8 +120,8 @@ void customer_unref(struct store *s, struct customer *c)
     slab_free(&s->slab, c, customer_bytes(c->len));
 }
 
-/* Returns the pool number of the counter of a customer's places at an event, or 0 if there is
- * none. */
+/* Looks up the counter of a customer's held and booked places at an event. Returns its index in
+ * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 {
     struct table_search q = table_search(&s->pair_table, pair_key(event, customer));
@@ -132,9 +134,9 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Looks up how many seats and standing places a customer currently has on hold and how many booked
- * at an event. It reads the counter for that (event, customer) pair, and returns zeros if there is
- * none. The counts for the customer's first event are stored in the customer instead. */
+/* Returns how many places a customer holds and has booked at an event, or zeros if there is no
+ * counter for them. It does not cover the customer's first event, whose counts are in
+ * customer.home_use. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);

@@ -154,6 +154,8 @@ uint32_t places_tickets(const struct place *places, uint32_t count)
     return tickets;
 }
 
+/* Expands a per-ticket field into one encoded row per ticket. The field stores runs: a count of
+ * consecutive tickets, followed by the row that they share. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
 {
     struct reader r = reader_of(value);
@@ -166,6 +168,8 @@ void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
     }
 }
 
+/* Returns the encoded row of one ticket from a per-ticket field, or an empty span. The field stores
+ * runs: a count of consecutive tickets, followed by the row that they share. */
 struct span order_ticket_row(struct span value, uint32_t ticket)
 {
     struct reader r = reader_of(value);
@@ -179,6 +183,8 @@ struct span order_ticket_row(struct span value, uint32_t ticket)
     return SPAN_EMPTY;
 }
 
+/* Encodes the rows of `tickets` tickets as runs: a count of consecutive tickets, followed by the
+ * row that they share. Trailing tickets without data are omitted. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets)
 {
     while (tickets > 0 && rows[tickets - 1].len == 0) {

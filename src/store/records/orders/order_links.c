@@ -111,8 +111,8 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 
 /* ---- Orders with places at several events ---- */
 
-/* Returns true if place i belongs to a different event than place 0, and no earlier place belongs
- * to that event. `i` must be at least 1. */
+/* Returns true if places[i] is the order's first place at an event other than the event of
+ * places[0]. Callers use this to visit each additional event once. `i` must be at least 1. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
@@ -143,9 +143,9 @@ uint32_t extra_position(const struct store *s, const struct event_object *ev, ui
     return low;
 }
 
-/* Updates the `extra` array of each of an order's events except the first. That array lists the
- * orders whose first place is at another event. The order is inserted if `add` is true, and removed
- * otherwise. */
+/* Adds an order to the `extra` array of each of its events except the first, or removes it if `add`
+ * is false. An event's `extra` array lists the orders that have places there but whose first place
+ * is at another event. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {

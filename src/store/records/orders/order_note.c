@@ -131,7 +131,9 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
     if (first != JSON_KEY) {
         return false;
     }
-    set_text(p, 0, scan->text); /* Codes and check-ins are objects, keyed by the first column. */
+    /* In the note, codes and check-ins are JSON objects, and each key is the first column of a
+     * row. */
+    set_text(p, 0, scan->text);
     return p->tag == ORDER_CODES ? json_next(scan) == JSON_TRUE
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
 }
@@ -190,6 +192,8 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
     note->rest.len = rest_len;
 }
 
+/* Converts an order's legacy JSON note to encoded fields, and returns the booking time in the note,
+ * or 0. If `patch` is true, missing fields are written with empty values, which deletes them. */
 uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 {
     struct parsed_note note = { 0 };
@@ -261,6 +265,8 @@ static void put_member(struct buf *out, enum order_field tag, struct span value)
     buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
 }
 
+/* Appends the JSON object (the "note") in which an unmigrated order stores these fields and its
+ * booking time. Appends nothing if the object would be empty. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 {
     size_t start = out->len;
@@ -337,6 +343,8 @@ static const struct order *migrated_version(const struct store *s, const struct 
     return newest != NULL && order_typed(newest) ? newest : o;
 }
 
+/* Returns the encoded value of an order's field, or an empty span. For an order in the legacy
+ * format, the value is converted from the order's JSON note or metadata. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
 {
     o = order_typed(o) ? o : migrated_version(s, o);
@@ -377,6 +385,8 @@ uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 
 uint64_t store_untyped_orders(const struct store *s) { return s->orders_untyped; }
 
+/* Returns the next order that is still in the legacy format, searching the slots after *cursor and
+ * wrapping around. Returns NULL if the next SCAN_SLOTS_MAX slots have none. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
 {
     for (int i = 0; i < SCAN_SLOTS_MAX && s->orders_untyped > 0; i++) {
@@ -389,6 +399,8 @@ const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
     return NULL;
 }
 
+/* Converts an order from the legacy format to typed fields and deletes its JSON note. A booked
+ * order also gets a ledger entry. On error, the store is unchanged. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e)
 {
     char key[ORDER_NOTE_KEY_BYTES];

@@ -86,7 +86,8 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
     return head;
 }
 
-/* Lists an event's orders by merging its linked list with its `extra` array. */
+/* Lists an event's orders in order of creation. It merges two sorted indexes: the linked list of
+ * orders whose first place is at the event, and the `extra` array of the event's other orders. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);

@@ -40,8 +40,8 @@ uint64_t store_order_serial(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->serial : 0;
 }
 
-/* Returns true only on the first call for this store, which tells a search index to discard what it
- * indexed from an earlier store. */
+/* Returns true on the first call for this store, and false afterwards. The search index uses this
+ * to notice that the store was replaced, in which case it must discard what it has indexed. */
 bool store_claim_changes(struct store *s)
 {
     bool first = !s->changes_claimed;

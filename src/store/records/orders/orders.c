@@ -34,7 +34,8 @@ int order_status_parse(struct span name)
 
 static uint64_t id_hash(struct span id) { return hash64(id.data, id.len); }
 
-/* Returns the hash of the ID of the order in slot `n`, for the hash table of the store `arg`. */
+/* Hash table callback that returns the hash of the ID of the order in slot `n`. `arg` is the
+ * store. */
 static uint64_t order_hash_of(const void *arg, uint32_t n)
 {
     return id_hash(order_id(record_at(arg, n)->v));
@@ -165,8 +166,8 @@ uint64_t order_hash(const struct order *o, uint64_t serial)
     return hash_mix(h, serial + ((uint64_t)SEED_ORDER << 56));
 }
 
-/* Returns the heap of held or of ended orders that `o` belongs in, or NULL if it is booked or
- * NULL. */
+/* Returns the heap that sorts this order by time: s->held for a hold, or s->ended for an ended
+ * order. Returns NULL if `o` is booked or NULL. */
 static struct heap *heap_of(struct store *s, const struct order *o)
 {
     if (o == NULL || o->status == ORDER_BOOKED) {
@@ -286,6 +287,8 @@ const struct order *store_next_expiry(const struct store *s)
     return s->held.len > 0 ? record_at(s, s->held.entries[0].slot)->v : NULL;
 }
 
+/* Counts the holds that expire before `time_ms`. It compares only the heap keys, which are times in
+ * units of 1024 ms. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms)
 {
     size_t count = 0;
