@@ -135,7 +135,8 @@ static int accept_request(struct pending *p, struct error *e)
     return rc;
 }
 
-/* Gives a transaction its ID and queues it, unless this node's role does not allow writes. */
+/* Gives a multi-command transaction a request ID and queues it. Returns an error if this node is
+ * outside a cluster or is draining. */
 static int accept_transaction(struct pending *p, struct error *e)
 {
     int rc = check_role(p->service, false, e);
@@ -191,7 +192,8 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        /* A request that is marked as responded is not evaluated. Its container frees it. */
+        /* Marking the request as responded prevents its evaluation. The queue that holds it frees
+         * it later. */
         p->responded = true;
         node_command_cancel(p);
     }

@@ -19,8 +19,8 @@
 
 struct service;
 
-/* Runs a node command (kind "node") in the script module. The callback must call service_answer()
- * exactly once, either immediately or later. */
+/* Runs a node command, which is a command that a Lua script executes on this node instead of in the
+ * leader's policy. The callback must call service_answer() exactly once, immediately or later. */
 typedef void (*service_node_cb)(void *arg, struct request *r, const struct call *call);
 
 struct service_options {
@@ -29,9 +29,8 @@ struct service_options {
     struct policy *policy;
     struct registry *registry;
     service_node_cb node_command; /* If NULL, node commands are rejected. */
-    /* Asks a node command to stop because its client has disconnected. May be NULL. The request
-     * passed to node_command is the service's own copy. That copy and its call stay valid until
-     * service_answer(), which must still be called. */
+    /* Asks a node command to stop because its client has disconnected. May be NULL. The command
+     * must still call service_answer(), and its `request` and `call` stay valid until then. */
     void (*node_cancel)(void *arg, struct request *r);
     void *arg;
     struct span first_policy;      /* Policy bundle for a new cluster. Copied; may be empty. */
@@ -59,8 +58,8 @@ void service_cluster_events(struct cluster_events *on);
  * them may be NULL. */
 struct service_events {
     void (*role)(void *arg, int role, const char *leader, uint64_t term);
-    /* Mirrors cluster_events.committed. If `entry` is not empty, the callback may call
-     * store_changes(). */
+    /* Called when a log entry has committed. `mine` is true if this node proposed it. If `entry` is
+     * not empty, the callback may call store_changes(). */
     void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
     void (*restored)(void *arg, struct store *store);
     void (*member)(void *arg, const struct cluster_member_change *m);
@@ -107,8 +106,8 @@ struct service_counters {
 /* Fills in v->policy_state and v->policy_place, which report the policy's health to other nodes. */
 void service_vitals(const struct service *s, struct cluster_vitals *v);
 void service_counters(const struct service *s, struct service_counters *out);
-/* Returns the result of cluster_check_current(), or ERR_NOTREADY if this node is not in a
- * cluster. */
+/* Returns 0 if this node's state can be considered up to date, and otherwise the error of
+ * cluster_check_current(). Returns ERR_NOTREADY if this node is not in a cluster. */
 int service_check_current(struct service *s, struct error *e);
 /* Returns the newest log index in this node's responses to admin commands, such as `key revoke`. A
  * follower may not have applied that index yet, because it relays the leader's response first. */

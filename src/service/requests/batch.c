@@ -30,25 +30,27 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Limits the time spent on batches in one iteration. A batch that contains only rejections proposes
- * no entry, so the limit on entries in flight would never end a series of them. */
+/* Limits the time spent on batches in one event loop iteration. The limit on uncommitted log
+ * entries is not enough, because a batch that contains only rejections adds no entry. */
 #define TURN_TIME_NS    (2 * BATCH_TIME_NS)
-/* A log entry costs the nodes about as much as twenty bookings. While an entry is in flight, a
- * queue with fewer than GATHER_REQUESTS requests therefore waits for more, for at most GATHER_NS
- * after that entry was proposed. */
+/* Each log entry has a fixed cost of about twenty bookings, so larger batches are cheaper. While
+ * the previous entry is uncommitted, the leader therefore waits until GATHER_REQUESTS requests are
+ * queued, but for at most GATHER_NS after it proposed that entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* When commits are faster than QUICK_COMMIT_NS, waking from sleep accounts for a fifth of their
- * latency. The leader then polls instead of sleeping for the duration of the previous commit, plus
- * the time that a nearby client needs to send its next request. */
+/* If commits take less than QUICK_COMMIT_NS, waking from sleep causes a fifth of their latency, so
+ * the leader polls instead of sleeping. It polls for as long as the previous commit took, plus
+ * NEXT_REQUEST_NS, which a nearby client needs to send its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define NEXT_REQUEST_NS (150ull * 1000)
 
 struct batches {
-    struct response_groups flight;   /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
-    uint64_t newest_in_flight;       /* Index of the newest entry in flight, or 0 if none. */
-    uint64_t newest_proposed_ns;     /* Monotonic time at which that entry was proposed. */
-    uint64_t commit_ns;              /* Duration of the most recent commit. */
+    /* Responses that wait for a commit or a leadership check, in evaluation order. */
+    struct response_groups flight;
+    /* Index of the newest proposed but uncommitted log entry, or 0 if there is none. */
+    uint64_t newest_in_flight;
+    uint64_t newest_proposed_ns; /* Monotonic time at which the newest log entry was proposed. */
+    uint64_t commit_ns;          /* Duration of the most recent commit. */
     struct policy_response response; /* Response to the request being evaluated. */
     struct buf entry;                /* The log entry being filled. */
 };
@@ -105,8 +107,8 @@ static bool is_round_ready(const struct service *s, const struct response_group 
     return true;
 }
 
-/* Moves each group that is_round_ready() accepts to the list of responses that are ready to
- * send. */
+/* Finds the groups of requests that wrote nothing and whose responses may now be sent, and moves
+ * them to s->ready. */
 static void release_ready_rounds(struct service *s)
 {
     struct response_group *next;
@@ -250,7 +252,9 @@ static bool run_one_batch(struct service *s)
         if (rc == ERR_NOSPACE) {
             reject_queued_writes(s, &e);
         }
-        return false; /* The cluster's `ready` or `role` event triggers the next attempt. */
+        /* The leader tries again when the cluster reports that it is ready or has changed its
+         * role. */
+        return false;
     }
     b.evaluated = response_group_new(s, GROUP_ENTRY);
     b.immediate = response_group_new(s, GROUP_ROUND);
@@ -321,6 +325,8 @@ void batch_run(struct service *s)
 
 /* ---- Outcomes ------------------------------------------------------------------ */
 
+/* Releases the responses that were waiting for the log entry at `index`, which has just committed,
+ * and records how long the commit took. */
 void batch_committed(struct service *s, uint64_t index)
 {
     struct response_group *g = s->batches->flight.first;
@@ -362,7 +368,8 @@ static void retry_or_fail(struct pending *p)
     }
 }
 
-/* Empties a group, and retries or fails each of its requests. */
+/* Retries or fails each request of an uncommitted log entry after leadership was lost. The group
+ * `g` is empty afterwards. */
 static void retry_or_fail_group(struct response_group *g)
 {
     struct pending_list requests = g->requests;

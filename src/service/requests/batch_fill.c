@@ -41,9 +41,9 @@ static bool is_final_result(int code)
     }
 }
 
-/* Stores a request's outcome under its ID, so that a retry gets the same result. If the ID was
- * generated for resend detection, a success is also stored under a second ID that a resent write
- * can find (see resend.h). */
+/* Stores a request's outcome under its ID, so that a retry gets the same result. Some client
+ * libraries retry without an ID (see resend.h). For those, a success is also stored under a second
+ * ID that is derived from the request's arguments. */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
@@ -120,8 +120,8 @@ static bool replay_resent_result(struct service *s, const struct batch *b, const
                                          call_digest(&p->call), b->time_ms, text));
 }
 
-/* Adds the store's open transaction to the entry. Returns false, after undoing the transaction, if
- * it must wait for the next entry. */
+/* Adds the store's open transaction to the log entry that is being built. If the entry is too full,
+ * it undoes the transaction and returns false, and the request must wait for the next entry. */
 static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
 {
     struct store *store = cluster_store(s->cluster);
@@ -155,8 +155,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* Records a rejected request that leaves no result in the log, so that policy rehearsals can replay
- * the request. */
+/* Saves a rejected request that leaves no result in the log, so that it can be replayed later when
+ * a new policy is tested against past requests. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&

@@ -30,8 +30,8 @@
 #include "base/mem.h"
 #include "service/requests/requests.h"
 
-/* The low bits of a request number that select its table slot. They allow more slots than
- * QUEUE_REQUESTS_MAX. */
+/* The number of low bits in a forwarded request's number that give its slot in the table. This
+ * allows more slots than QUEUE_REQUESTS_MAX. */
 #define SLOT_BITS 17
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
@@ -39,9 +39,11 @@
 struct forwarding {
     struct pending **slots; /* Forwarded requests, indexed by the low bits of their number. */
     uint32_t slots_count, slots_hint, slots_used;
-    uint64_t generation; /* The high bits of the newest request number. */
-    struct buf out;      /* The frame of requests that is sent at the end of this iteration. */
-    uint64_t frame;      /* Sequence number of the frame in `out`. */
+    /* A counter that supplies the high bits of request numbers, so that a reused slot gets a new
+     * number. */
+    uint64_t generation;
+    struct buf out; /* The frame of requests that is sent at the end of this iteration. */
+    uint64_t frame; /* Sequence number of the frame in `out`. */
 };
 
 /* Creates the state for forwarding requests to the leader. Returns NULL if memory runs out. */
@@ -256,6 +258,8 @@ void forward_requeue_all(struct service *s)
     buf_clear(&f->out);
 }
 
+/* Sends forwarded requests to the leader again if they could not be sent or their response is
+ * overdue. It also frees those that have already failed or were cancelled. */
 void forward_resend(struct service *s, uint64_t now)
 {
     struct forwarding *f = s->forwarding;
@@ -358,7 +362,8 @@ static void handle_response(struct service *s, const struct leader_response *a)
     int code = a->outcome == OUTCOME_ERROR ? error_from_wire(a->code.data, a->code.len) : 0;
     if (!p->responded && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
         p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
-        p->sent = false; /* The next tick or leader change sends it again. */
+        /* The request is sent again by the next service_tick(), or when the leader changes. */
+        p->sent = false;
         return;
     }
     release_slot(p);

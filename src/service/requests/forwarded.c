@@ -216,8 +216,9 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
-/* Sets a user's roles from the NULL-terminated list of a request record, whose first element may be
- * a marked guest ID or staff role. An unknown staff role grants nothing. */
+/* Sets a user's roles from the NULL-terminated role list of a forwarded request. If the first entry
+ * starts with a marker byte, it holds a guest ID or a staff role instead. An unknown staff role
+ * grants nothing. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;

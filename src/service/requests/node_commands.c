@@ -116,6 +116,8 @@ void node_command_drop(struct pending *p)
     }
 }
 
+/* Sends the result of a node command to the client, and frees the command's state. `r` is the copy
+ * of the request that the script received. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json)
 {

@@ -20,8 +20,8 @@
 #define POOL_REQUESTS 256 /* Number of requests allocated in one block. */
 
 #define TICK_MS      100
-/* The tick scans all requests, so it uses this longer interval when more than TICK_MANY are
- * pending. */
+/* The timer that checks deadlines scans all requests, so it uses this longer interval when more
+ * than TICK_MANY are pending. */
 #define TICK_LONG_MS 500
 #define TICK_MANY    8192
 
@@ -188,9 +188,9 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Hands a request back to its sender unevaluated, because this node is not the leader. The sender
- * is the node that forwarded the request, or the transaction that contains it. Frees the request
- * and returns true. For a local client's request, it does nothing and returns false. */
+/* Tells the sender of a request to retry it, because this node is not the leader. It then frees the
+ * request and returns true. The sender is the node that forwarded the request, or the transaction
+ * that contains it. For a local client's request, it does nothing and returns false. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
@@ -253,6 +253,8 @@ int pending_parse(struct pending *p, struct error *e)
     return rc;
 }
 
+/* Returns the definition of the command that a request names, even if its arguments are invalid.
+ * Returns NULL with `e` set if the command is unknown or the user may not run it. */
 const struct command_def *pending_find_command(struct pending *p, struct error *e)
 {
     if (pending_parse(p, e) == 0) {
@@ -303,6 +305,8 @@ void pending_respond_unknown(struct pending *p, const char *why)
     pending_reject(p, &e);
 }
 
+/* Gives the request the ID "PREFIX.COUNTER" in base 32, unless it already has an ID. The prefix is
+ * chosen at random when the node starts. */
 void pending_make_id(struct pending *p)
 {
     static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";

@@ -20,11 +20,11 @@
 #include "service/requests/requests.h"
 #include "service/requests/response_group.h"
 
-/* A window closes once the copies of its responses exceed this size. */
+/* A pass over the waiting reads ends once their buffered responses exceed this size. */
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
 /* A client with a connection pool may write on one connection and read on another. A read therefore
- * also waits for indexes returned to other sessions, which normally takes a few milliseconds. After
- * this timeout, a partitioned node serves the read anyway. */
+ * waits until this node has applied every write that it has confirmed to any client, which normally
+ * takes a few milliseconds. After this timeout, the read is served anyway. */
 #define OTHERS_WAIT_MS   1000
 #define AHEAD_HINT                                                                                 \
     "use another node, or read this node's current state with --local and no --min-index"
@@ -34,7 +34,8 @@ struct read_windows {
     struct policy_response response;   /* Response to the read being evaluated. */
 };
 
-/* The state of the current read window. */
+/* The state of one pass over the waiting reads (a "window"). All reads of a pass share one rewind
+ * of the store to its committed state. */
 struct window {
     struct store *store;
     struct response_group *responses, *confirming;
@@ -55,8 +56,8 @@ void read_windows_free(struct read_windows *w)
     }
 }
 
-/* Rewinds the store to its committed state so that reads can be evaluated, unless this window has
- * already rewound it. */
+/* Temporarily reverts the store's uncommitted changes, so that reads see only committed data. It
+ * does nothing if this pass over the reads has already done so. */
 static void open_window(struct window *w)
 {
     if (!w->open) {
@@ -74,8 +75,9 @@ void reject_index_timeout(struct pending *p)
     pending_reject(p, &e);
 }
 
-/* Handles the end of a read's wait for a log index. The read is queued again if the index was
- * reached or was optional (p->waits_for_others). Otherwise the read is rejected. */
+/* Called when a read has finished waiting for this node to reach a log index. The read is queued
+ * again if the index was reached, or if it waited only for other clients' writes. Otherwise the
+ * read is rejected. */
 static void on_index_reached(void *arg, int status)
 {
     struct pending *p = arg;

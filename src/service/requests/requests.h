@@ -64,16 +64,17 @@ void reject_index_timeout(struct pending *p);
 enum { FRAME_REQUESTS = 1, FRAME_RESPONSES = 2 };
 enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 
-/* No request has this number. A record with this number carries the metadata
- * (command/answer_facts.h) of the response in the next record. */
+/* A reserved request number in response frames. A record with this number is not a response. It
+ * holds the metadata (command/answer_facts.h) of the response that follows it. */
 #define FACTS_NUMBER 0
 
 #define FORWARD_ROLES_MAX  64 /* Maximum number of roles sent for one user. */
-/* A role that starts with this byte is not a role: the rest is a guest's customer ID. It is sent
- * only from feature level 3, because an older leader would show it to the policy as a role. */
+/* In the role list of a forwarded request, an entry that starts with this byte holds a guest's
+ * customer ID. Such entries are sent only from feature level 3, because an older leader would treat
+ * them as roles. */
 #define FORWARD_GUEST_MARK '\1'
-/* If the first role starts with this byte, the rest of it is the name of the user's staff role. An
- * older leader ignores it, and sees a user with public access. */
+/* In the role list of a forwarded request, a first entry that starts with this byte holds the name
+ * of the user's staff role. An older leader ignores it, and sees a user with public access. */
 #define FORWARD_STAFF_MARK '\2'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
@@ -103,17 +104,18 @@ void forwarded_free(struct service *s);
  * command/answer_facts.h) with its responses. This is the only code that recovers the metadata from
  * a response's JSON or message. It runs only during an upgrade. */
 
-/* Appends to `facts` what a current leader would have sent with this successful response. */
+/* Extracts the metadata from the JSON of an older leader's successful response, and appends it to
+ * `facts`. */
 void old_leader_result(struct buf *facts, struct span json);
-/* Appends to `facts` what a current leader would have sent with this error. `code` is an enum
+/* Extracts the metadata from an older leader's error, and appends it to `facts`. `code` is an enum
  * error_code. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields);
 
 /* ---- Requests that cannot be served (deadlines.c) -------------------------------------------- */
 
-/* Sends an error to every overdue request. The containers that hold the requests free them
- * later. */
+/* Sends an error to every overdue request. The requests are freed later, by the queues that hold
+ * them. */
 void deadlines_check(struct service *s);
 
 /* Returns whether this node is outside any cluster (bootstrapping, quarantined or removed), in
@@ -136,7 +138,8 @@ void node_command_cancel(struct pending *p);
  * stopped. */
 void node_command_drop(struct pending *p);
 
-/* These functions implement request_sink.output and request_sink.listens for the scripts. */
+/* These functions let a script stream output to its client, and check whether the client is still
+ * reading. They implement request_sink.output and request_sink.listens. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text);
 bool node_command_has_reader(struct service *s, struct request *r);
 

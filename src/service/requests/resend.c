@@ -40,8 +40,9 @@ bool resend_read(struct span id, struct resend *out)
     return strcmp(text, again) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
 }
 
-/* Formats the ID under which the result of a write is stored for resend detection. `n` is the
- * number of identical writes before it in the time slice `slice`. */
+/* Formats the ID under which a write's result is stored, so that a retry without a request ID can
+ * find it. `slice` is the number of the time interval in which the write ran, and `n` counts the
+ * identical writes before it in that interval. */
 static struct span result_id(const struct resend *r, uint64_t args_digest, uint64_t slice,
                              uint64_t n, char out[RESEND_ID_BYTES])
 {
@@ -50,8 +51,8 @@ static struct span result_id(const struct resend *r, uint64_t args_digest, uint6
     return span_make(out, (size_t)len);
 }
 
-/* Returns true if the store has the result of the write that had `n` identical writes before it in
- * the time slice `slice`. */
+/* Returns true if the store has a result for repetition number `n` (counted from 0) of this write
+ * in the time interval number `slice`. */
 static bool has_result(const struct store *store, struct span user, const struct resend *r,
                        uint64_t args_digest, uint64_t slice, uint64_t n)
 {
@@ -60,8 +61,8 @@ static bool has_result(const struct store *store, struct span user, const struct
     return store_result(store, user, result_id(r, args_digest, slice, n, id), &known);
 }
 
-/* Returns the number of identical writes in the time slice. They are numbered from 0 without gaps,
- * so an exponential search finds the count. */
+/* Returns how many writes with these arguments the user made in the time interval number `slice`.
+ * Their results are numbered from 0 without gaps, so an exponential search finds the count. */
 static uint64_t count_identical(const struct store *store, struct span user, const struct resend *r,
                                 uint64_t args_digest, uint64_t slice)
 {
@@ -88,7 +89,8 @@ struct span resend_of(const struct store *store, struct span user, const struct 
 {
     struct result known;
     uint64_t slice = time_ms / r->window_ms, back = r->back;
-    /* Only the current and previous slices can be within the window. */
+    /* A time interval (`slice`) is as long as the retry window, so the earlier write can only be in
+     * the current or the previous interval. */
     for (int i = 0; i < 2 && back > 0; i++, slice--) {
         uint64_t n = count_identical(store, user, r, args_digest, slice);
         if (n >= back) {

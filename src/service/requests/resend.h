@@ -25,7 +25,7 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 /* Decodes a request ID into `out`. Returns false if resend_id() did not make the ID. */
 bool resend_read(struct span id, struct resend *out);
 
-/* The leader calls the next two functions. `args_digest` is the digest of the command and its
+/* The leader calls the next two functions. `args_digest` is a hash of the command and its
  * arguments. The returned ID points into `out`. */
 /* Returns the ID under which the result of an earlier write is stored, if the write `r` is a retry
  * of that write. Otherwise returns an empty span. */

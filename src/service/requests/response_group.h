@@ -16,12 +16,16 @@ struct response_group {
     struct service *service;
     struct pending_list requests;
     struct buf text; /* The bytes of all stored responses. */
-    uint64_t index;  /* GROUP_ENTRY: its log index. GROUP_ROUND: the entry it depends on, or 0. */
+    /* For GROUP_ENTRY, the index of its log entry. For GROUP_ROUND, the index that must commit
+     * before the responses are sent, or 0. */
+    uint64_t index;
     uint64_t proposed_ns; /* GROUP_ENTRY: the monotonic time at which the entry was proposed. */
     enum response_group_kind kind;
     bool confirming; /* True while the cluster_read() callback is outstanding. */
     bool confirmed;
-    bool dead; /* The requests were requeued; the cluster_read() callback frees the group. */
+    /* The group's requests were queued again during a leadership check. The callback of that check
+     * frees the group. */
+    bool dead;
 };
 
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind);

@@ -26,8 +26,8 @@ struct part_result {
 struct transaction {
     struct pending *request;
     size_t count, open;
-    bool lost;      /* Leadership was lost before a part was evaluated. */
-    uint64_t index; /* The highest log index in the responses of its parts. */
+    bool lost;      /* Leadership was lost before one of the commands was evaluated. */
+    uint64_t index; /* The highest log index in the responses to the commands. */
     struct buf texts;
     struct part_result results[];
 };
@@ -99,7 +99,8 @@ static void finish_part(struct transaction *t)
         pending_route(p);
     } else {
         struct response_group *g = response_group_new(s, GROUP_ROUND);
-        respond(t, g); /* A follower retries the transaction if this response is UNKNOWN. */
+        /* If the outcome is UNKNOWN, the node that forwarded the transaction retries it. */
+        respond(t, g);
         response_groups_push(&s->ready, g);
         service_wake(s);
     }
@@ -120,7 +121,8 @@ static void on_part_response(struct pending *part, const struct answer *a)
     finish_part(t);
 }
 
-/* Records that the outcome of one command of a transaction is unknown. */
+/* Called for a command of a transaction that was not evaluated because leadership was lost. It
+ * marks the transaction as interrupted and counts the command as finished. */
 static void on_part_lost(struct pending *part)
 {
     part->transaction->lost = true;
@@ -134,7 +136,7 @@ static const struct pending_origin from_transaction = { on_part_response, on_par
 /* The result of one pass over an encoded transaction. */
 struct transaction_scan {
     bool holds;
-    uint64_t oldest; /* The lowest log index among the guards. */
+    uint64_t oldest; /* The lowest log index at which any of the events was watched. */
     size_t first_at; /* The offset of the first command. */
     size_t commands, arg_count;
 };
@@ -268,6 +270,8 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
+/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, it queues the
+ * transaction's commands. If it queues none, it adds the response to the batch. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);

@@ -13,16 +13,17 @@
 /* The state of an event when the client started watching it. The guard "holds" while the event is
  * unchanged, and is "broken" afterwards. */
 struct event_guard {
-    uint64_t index; /* A change after this log index breaks the guard. */
-    bool exists;    /* If true, removing the event also breaks the guard. */
+    uint64_t index; /* The event counts as changed if it was modified after this log index. */
+    bool exists;    /* The event existed when it was watched, so its removal counts as a change. */
 };
-/* A guard that no change can break. A transaction with this guard only reports whether the event
- * exists. */
+/* A guard that treats the event as unchanged whatever happens to it. It is used to find out only
+ * whether the event exists. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
 
-/* These functions encode the transaction's second argument. Add all guards before any command. */
+/* These functions encode a transaction. Add all watched events (guards) before the first
+ * command. */
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard);
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc);
 

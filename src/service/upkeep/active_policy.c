@@ -16,14 +16,16 @@ struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
     char *first_path;   /* The bundle's path, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
-    /* The last policy version that was compared with the bundle in `first`. */
+    /* The last active policy version that was compared with the policy from this node's profile
+     * (`first`). */
     uint32_t compared_version;
 
     bool stale;                /* The committed version may be newer than the loaded one. */
     uint32_t failed_version;   /* A committed version that failed to load on this node, or 0. */
     uint32_t reported_version; /* The version last reported to the listeners. */
 
-    /* Errors of the active policy, or the location of the load failure. */
+    /* The last runtime error of the active policy or, if a policy failed to load, where it
+     * failed. */
     struct policy_errors errors;
     /* Errors of plugins. Here, `location` holds the name of the plugin. */
     struct policy_errors plugin_errors;
@@ -102,7 +104,7 @@ void active_policy_report_error(struct service *s, const struct error *e)
         return;
     }
     if (a->failed_version == 0) {
-        /* The location of a load failure takes priority and must not be overwritten. */
+        /* If a policy has failed to load, the location of that error is kept instead. */
         policy_errors_set_location(&a->errors, e);
     }
     policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);

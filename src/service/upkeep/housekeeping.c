@@ -15,10 +15,10 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* One effect deletes only the stored request results of this many milliseconds, which keeps each
- * event loop iteration short. */
+/* One effect deletes only the request results that were stored within this many milliseconds of the
+ * oldest, which keeps each event loop iteration short. */
 #define RESULT_SLICE_MS    50
-/* The longest time for which the timer is set. */
+/* The housekeeping timer fires at least this often on the leader. */
 #define LOOK_AHEAD_MS      60000
 /* Delay after a failed action, which prevents a busy loop. */
 #define PAUSE_MS           5000
@@ -34,7 +34,7 @@ struct housekeeping {
     bool due;                  /* A batch must be opened for housekeeping. */
     bool failed;               /* An action failed, so the next attempt is delayed. */
     struct buf *entry;         /* The log entry of the open batch. */
-    uint32_t added;            /* Number of transactions added to that entry. */
+    uint32_t added;            /* Number of transactions that housekeeping added to `entry`. */
     uint64_t stop_ns;          /* Monotonic time at which this batch stops expiring holds. */
     uint64_t tick;             /* The minute of cluster time in which policy_tick() last ran. */
     bool ticking;              /* policy_tick() ran out of time and must continue. */
@@ -217,10 +217,9 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
     store_tx_end(store);
 }
 
-/* Adds a transaction from a hold's expiry or from the policy's periodic tick to the open entry.
- * Returns whether this batch has time for more of that work. A hook or a long waiting list can make
- * each expiry slow, so the remaining work runs in a later iteration, and heartbeats are sent in
- * between. */
+/* Adds a transaction to the open log entry. It is the callback for expiring holds and for the
+ * policy's periodic work. Returns false if this batch's time is used up, so that slow hooks or long
+ * waiting lists do not delay heartbeats. The remaining work then runs in a later batch. */
 static bool on_expired(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;

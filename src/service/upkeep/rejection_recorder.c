@@ -57,7 +57,7 @@ struct recorder {
     int status;
     struct error error;
     struct record_request *requests, *serving;
-    /* The collection in progress, if `cb` is not NULL. */
+    /* The callback of the running recorder_collect() call, or NULL if there is none. */
     request_refusals_cb cb;
     void *arg;
     struct buf all;
@@ -124,6 +124,8 @@ static void free_record_requests(struct record_request *w)
     }
 }
 
+/* Ends a collection in progress and starts writing the buffered records, as if both timers had
+ * fired. `r` may be NULL. */
 void recorder_stop(struct recorder *r)
 {
     if (r != NULL) {
@@ -286,8 +288,8 @@ static void end_job(struct env_job *job)
     start_job(r);
 }
 
-/* Starts writing the buffered records if they are due, or else reading the files for waiting
- * requests. */
+/* Starts a background job, unless one is running. The job writes the buffered rejections to disk if
+ * that is due. Otherwise it reads the saved rejections for the nodes that have requested them. */
 static void start_job(struct recorder *r)
 {
     bool write = r->pending.len > 0 && (r->due || r->requests != NULL);
@@ -305,7 +307,8 @@ static void start_job(struct recorder *r)
         r->serving = r->requests;
         r->requests = NULL;
     }
-    if (r->service->cluster != NULL) { /* A larger replay window also keeps more rejections. */
+    /* Size the files in proportion to the amount of log that is kept for replaying requests. */
+    if (r->service->cluster != NULL) {
         uint64_t share = cluster_replay_bytes(r->service->cluster) / 8;
         share = share < FILE_BYTES_MAX ? share : FILE_BYTES_MAX;
         r->file_bytes = share > REFUSALS_FILE_BYTES ? share : REFUSALS_FILE_BYTES;

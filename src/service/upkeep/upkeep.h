@@ -62,8 +62,8 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
 /* ---- Rejected requests (rejection_recorder.c) --------------------------------------------------
  */
 
-/* The leader records rejected requests that are not in the log, so that policy rehearsals can
- * replay them (policy/trial/rejection_record.h). */
+/* The leader saves the rejected requests that are not in the log, so that they can be replayed when
+ * a new policy is tested against past requests (policy/trial/rejection_record.h). */
 
 struct recorder;
 struct transport_peer;
@@ -78,9 +78,11 @@ void recorder_free(struct recorder *r);
 /* Copies a rejection into the buffer. It never blocks or fails; if the buffer is full, the record
  * is dropped. */
 void recorder_add(struct recorder *r, const struct rejection_record *one);
-/* Passes `cb` the concatenated records of all nodes that respond within two seconds. */
+/* Collects the recorded rejections of all nodes that respond within two seconds, and passes them to
+ * `cb` in one buffer. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg);
-/* The frame kinds that request and carry records. recorder_frame() handles both. */
+/* The types of network frame that request and deliver a node's recorded rejections.
+ * recorder_frame() handles both. */
 enum { FRAME_REJECTIONS_REQUEST = 3, FRAME_REJECTIONS = 4 };
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len);

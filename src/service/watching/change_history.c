@@ -83,7 +83,8 @@ static void drop_all(struct change_history *h)
     }
 }
 
-/* Marks the history as covering the log entries from `index` on, unless it has already started. */
+/* Sets `index` as the first log entry that the change history covers, unless the history already
+ * has a starting point. */
 static void begin_history(struct change_history *h, uint64_t index)
 {
     if (!h->known) {
@@ -208,7 +209,7 @@ static bool build_json(struct change_history *h, struct stored_change *k)
                        k->removed);
     bool made = !text.failed && copy_json(k, buf_span(&text));
     buf_free(&text);
-    /* If this exceeds the limit, the next history_put() drops old changes. */
+    /* The history may now exceed its size limit, until the next history_put() drops old changes. */
     h->bytes += k->json_len;
     return made;
 }
@@ -264,7 +265,8 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     size_t sum = 0;
     for (const struct stored_change *k = h->buckets[bucket_of(event)];
          k != NULL && k->index > after && sum <= bytes; k = k->bucket_older) {
-        /* Other events in the bucket count too, because skipping them takes time. */
+        /* Changes of other events in the same hash bucket are counted too, which bounds the time of
+         * this loop. */
         sum += text_bytes_of(k);
     }
     return sum > bytes;

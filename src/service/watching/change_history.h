@@ -37,7 +37,7 @@ void history_discard_through(struct change_history *h, uint64_t index);
  * entry. */
 void history_reset(struct change_history *h);
 
-/* Gets the covered range: the history has every change with an index in (from, reached]. Returns
+/* Gets the range of log indexes, (from, reached], for which the history has every change. Returns
  * false if no entry has been added since creation or history_reset(). */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached);
 /* A reader's position, which lets history_next() continue without a search. Initialize it to
@@ -46,9 +46,9 @@ struct history_cursor {
     const struct stored_change *at;
     uint64_t drops;
 };
-/* Gets the oldest change of `event` with an index above `after`. Returns false if there is none. It
- * also returns false if there is no memory for the JSON; the covered range then becomes empty,
- * which the reader notices on its next check. */
+/* Gets the oldest change of `event` with a log index above `after`. Returns false if there is none.
+ * If memory for the JSON runs out, it also returns false, and history_range() then reports an empty
+ * range, so that readers reload the full state. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out);
 /* Iterates over the changes of all events with an index above `after`. Pass NULL as `k` to start,

@@ -30,8 +30,10 @@ struct event_reader {
     struct event_state *delivered;
     /* Links in the state's list of waiting readers. */
     struct event_reader *next, *prev;
-    bool waiting;             /* Whether the reader is in that list. */
-    uint64_t backlog_checked; /* The backlog up to this index is known to be within the limit. */
+    bool waiting; /* Whether the reader is waiting for `state` to load. */
+    /* The reader's unread changes up to this log index are known to fit within
+     * EVENT_BACKLOG_BYTES_MAX. */
+    uint64_t backlog_checked;
     /* The client's user, with only the access level and the staff role set. */
     struct policy_user user;
     /* The full state was requested only to check that `after` is not ahead of the leader's log
@@ -125,9 +127,9 @@ static bool is_transient(int code)
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* Turns the event's full state, which has finished loading, into the reader's next update, and
- * returns the kind of that update. UPDATE_NONE means that the state is not to be delivered, and the
- * caller must call next_need() again. */
+/* Delivers the event's full state, which has finished loading, as the reader's next update. Returns
+ * the kind of update. It returns UPDATE_NONE if the state is too old or was loaded only to validate
+ * the reader's log index. The caller must then call next_need() again. */
 static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
@@ -145,15 +147,16 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* If the state is new enough, clear the flag, so that this reader may reuse another reader's
-     * request next time too. */
+    /* A reader whose `state_shared` stays set makes its own request next time. That is necessary
+     * only if the state it shared with another reader was too old. */
     r->state_shared = r->state_shared && !reaches;
     if (r->validating && reaches) {
         r->index_valid = true;
         return UPDATE_NONE;
     }
     if (!reaches && r->state_shared) {
-        /* The shared state is too old, so the reader makes its own request next. */
+        /* The state that another reader requested is too old, so this reader will request the state
+         * itself. */
         return UPDATE_NONE;
     }
     r->after = st->index;
@@ -166,7 +169,7 @@ enum need {
     NEED_NOTHING,
     NEED_STATE,
     NEED_NEWEST, /* The full state, read through the leader. */
-    NEED_CHECK   /* Only the index of the leader's state, to validate `after`. */
+    NEED_CHECK   /* The leader's log index, to check that the reader's `after` is not beyond it. */
 };
 
 /* Returns true if this node's store lacks the reader's event, and the history has no change to that

@@ -11,10 +11,12 @@
 struct event_reader;
 
 enum event_update_kind {
-    UPDATE_NONE,    /* There is nothing new. The callback runs when there is. */
-    UPDATE_LATER,   /* There is nothing yet, because the full state is still loading. */
-    UPDATE_CHANGE,  /* The changes of one log entry. */
-    UPDATE_STATE,   /* The response of `seats`, which replaces all changes up to its index. */
+    UPDATE_NONE,   /* There is no update. The reader's callback runs when one arrives. */
+    UPDATE_LATER,  /* There is nothing yet, because the full state is still loading. */
+    UPDATE_CHANGE, /* The changes of one log entry. */
+    /* The event's full state, as the `seats` command returns it. It includes all changes up to its
+     * log index. */
+    UPDATE_STATE,
     UPDATE_REMOVED, /* The event was removed. This is its last change. */
     UPDATE_FAILED   /* The state cannot be read, and retrying would not help. */
 };

@@ -26,7 +26,8 @@ void event_states_free(struct event_state **all)
     }
 }
 
-/* Frees unused states that failed to load or exceed the cache limits. */
+/* Frees the cached event states that no reader is using, if they failed to load or the cache is
+ * over its limits. */
 static void evict_unused(struct service *s)
 {
     size_t bytes = 0, count = 0;
@@ -89,8 +90,8 @@ static void load_state(struct event_state *st)
         .cb = on_response,
         .arg = st,
     };
-    /* Only operators' readers can request the state of a draft event, so it is safe to read it with
-     * operator access. */
+    /* If the event is a draft, read it with operator access. That is safe, because
+     * event_reader_next() has already turned away readers who are not operators. */
     if (st->request.user.access < ACCESS_OPERATOR &&
         event_state_is_draft(st->service, st->argv[1])) {
         st->request.user.access = ACCESS_OPERATOR;

@@ -12,9 +12,9 @@ struct event_state {
     struct service *service;
     struct event_reader *waiting; /* Readers to wake when the response arrives. */
     unsigned readers;             /* Reference count. */
-    bool shared;                  /* More than one reader has used it. */
+    bool shared;                  /* More than one reader has used this state. */
     bool loading;                 /* The response has not arrived yet. */
-    bool newest;        /* It is a linearizable read, so it includes all earlier commits. */
+    bool newest; /* The state is read through the leader, so it includes all earlier commits. */
     struct error error; /* The code is 0 on success. */
     uint64_t index;
     /* Passed as the request's `seen_index`, so that the state is no older than any response that

@@ -38,13 +38,13 @@ struct watch {
     void *arg;
     bool paused;
     bool sees_drafts;
-    bool dead; /* It was closed during a notification and is not freed yet. */
+    bool dead; /* The watch was closed during a notification and is not freed yet. */
     uint32_t id_len;
     char id[ID_BYTES_MAX]; /* The event ID, or empty for all events. */
 };
 
-/* The first BUCKETS lists hold watches by the hash of their event. These special lists follow
- * them. */
+/* Watches of a single event are kept in BUCKETS lists, selected by the hash of the event ID. The
+ * lists for all other watches come after those, at these indexes. */
 enum { LIST_ALL = BUCKETS, LIST_REQUESTS, LIST_COMMITS, LIST_PAUSED, LISTS };
 
 #define WATCH_BUFFER_KEPT_BYTES ((size_t)1 << 20)
@@ -83,7 +83,8 @@ bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
         return false;
     }
     if (!history_range(s->watching->history, from, reached)) {
-        *from = *reached = store_index(cluster_store(s->cluster)); /* The index of the snapshot. */
+        /* No entry has been applied since the snapshot was loaded, so use the snapshot's index. */
+        *from = *reached = store_index(cluster_store(s->cluster));
     }
     return true;
 }
@@ -436,7 +437,7 @@ static void publish_event_changes(struct service *s, uint64_t index, const struc
     const struct event *ev = store_event_number(cluster_store(s->cluster), t->event);
     struct buf *record = &s->watching->record;
     if (ev == NULL || ev->chart == NULL) {
-        return; /* The same entry removed the event. */
+        return; /* The log entry that changed these seats also removed the event. */
     }
     if (event_is_draft(ev)) {
         withhold_change(s, ev->id, index);
@@ -454,6 +455,8 @@ static void publish_event_changes(struct service *s, uint64_t index, const struc
         s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
 }
 
+/* Collects the seat changes of the log entry that has just committed, and publishes them to
+ * watchers, grouped by event. It then announces the events that the entry removed. */
 void watch_notify_commit(struct service *s, uint64_t index)
 {
     struct watching *watching = s->watching;

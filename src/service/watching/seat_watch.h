@@ -11,8 +11,8 @@ struct watching *watching_new(void); /* Returns NULL if memory runs out. */
 void watching_free(struct watching *w);
 
 struct change_history *watch_history(const struct service *s);
-/* Gets the covered range: the history has every change with an index in (from, reached]. Returns
- * false while the node is starting or stopping. */
+/* Gets the range of log indexes, (from, reached], for which the history has every seat change.
+ * Returns false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
 /* Returns the head of the list of cached full states of events, which is sorted newest first. */
 struct event_state **watch_states(struct service *s);
@@ -20,7 +20,8 @@ struct event_state **watch_states(struct service *s);
 /* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
  * commit. During a notification, a callback may pause only its own watch. */
 void watch_pause(struct watch *w, bool paused);
-/* Makes a watch of one event receive notifications, without JSON, while the event is a draft. */
+/* Lets a watch be notified of changes to its event even while the event is an unpublished draft.
+ * Those notifications have no JSON. */
 void watch_include_drafts(struct watch *w);
 
 /* Delivers the seat changes of the entry that has just committed. Call it from
@@ -29,8 +30,8 @@ void watch_notify_commit(struct service *s, uint64_t index);
 /* Notifies watchers that a snapshot replaced the state and that they have missed changes. */
 void watch_notify_gap(struct service *s);
 
-/* Opens a feed for a script (request_sink.feed). Returns NULL if memory runs out or the event ID is
- * too long. */
+/* Subscribes a script to seat changes, requests or commits, depending on `kind`. It implements
+ * request_sink.feed. Returns NULL if memory runs out or the event ID is too long. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg);
 void feed_notify_commit(struct service *s, uint64_t index);
