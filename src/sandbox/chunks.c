@@ -62,7 +62,8 @@ static int call_and_raise(lua_State *L)
     return ok ? 1 : lua_error(L);
 }
 
-/* Implements raising(f), which returns a function that calls `f` through call_and_raise(). */
+/* Implements raising(f). `f` is a function that returns a success flag and a value. The result is a
+ * wrapper that returns the value on success, and otherwise raises it as an error. */
 static int chunks_raising(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);

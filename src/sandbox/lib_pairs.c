@@ -56,7 +56,8 @@ static int compare_keys(lua_State *L, int a, int b)
     }
 }
 
-/* Counts the keys of the table at index `t`, and returns true if they are exactly 1 to n. */
+/* Counts the keys of the table at index `t`. Returns true if every key is an integer from 1 to the
+ * table's length. */
 static bool is_list(lua_State *L, int t, lua_Integer *count)
 {
     lua_Integer border = (lua_Integer)lua_rawlen(L, t), n = 0;
@@ -120,8 +121,8 @@ static int list_step(lua_State *L)
     return 1;
 }
 
-/* The iterator for other tables. Its upvalues are the sorted list of keys and the current position
- * in it. */
+/* The iterator of pairs() for tables that are not lists. Its upvalues are the table's sorted keys
+ * and the current position among them. */
 static int keys_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -179,9 +180,11 @@ int sandbox_next(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
     bool after_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == 3;
-    /* If `key` is a table, function or userdata: whether the scan has passed it. */
+    /* Whether the loop has passed `key`. It is needed only if `key` is a table, function or
+     * userdata, which have no sort order. */
     bool seen = false;
-    lua_pushnil(L); /* Index 3 holds the best key so far. */
+    /* Stack index 3 holds the smallest key after `key` that has been found so far. */
+    lua_pushnil(L);
     uint64_t n = 0;
     lua_pushnil(L);
     while (lua_next(L, 1)) {

@@ -160,7 +160,7 @@ struct xml_scanner {
     size_t offset;        /* bytes of the document given to expat */
     size_t quiet_bytes;   /* bytes given to expat since the last event */
     unsigned depth, names;
-    const char *failure; /* static text, or NULL */
+    const char *failure; /* the reason why parsing failed (a static string), or NULL */
 };
 
 static void xml_fail(struct xml_scanner *s, const char *why)
@@ -358,7 +358,7 @@ static int codec_qr(lua_State *L)
 
 /* ---- Edit distance ---- */
 
-/* distance(a, b) returns text_distance() of two strings. */
+/* Implements distance(a, b), which returns the edit distance between two strings. */
 static int codec_distance(lua_State *L)
 {
     struct span a, b;

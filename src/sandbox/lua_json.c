@@ -73,12 +73,13 @@ struct frame { /* the path to the current value, for error messages */
 /* The settings of a `cjson` instance (lua/engine/cjson.lua). */
 struct cjson_settings {
     bool convert_sparse; /* encode an excessively sparse array as an object */
-    /* An array is excessively sparse if its highest index exceeds both `safe` and `ratio` times the
-     * number of elements plus `slack`. A ratio of 0 turns the check off. */
+    /* An array counts as too sparse if its highest index is greater than `safe` and also greater
+     * than elements * ratio + slack. A ratio of 0 turns the check off. */
     lua_Integer ratio, safe, slack;
     lua_Integer max_depth;
     lua_Integer precision; /* significant digits of numbers; 0 for as many as needed */
-    /* Write NaN and infinity literally, or as null. If both are false, they raise an error. */
+    /* Whether NaN and infinity are written literally (`write_invalid`) or as null (`null_invalid`).
+     * If both are false, such numbers raise an error. */
     bool write_invalid, null_invalid;
 };
 
@@ -87,7 +88,7 @@ struct encoder {
     lua_State *L;
     struct buf *out;
     lua_json_other_cb other;
-    bool guarded; /* running in a sandbox, whose budget is charged */
+    bool guarded; /* the encoder runs in a sandbox and charges its work to the budget */
     size_t values, bytes_paid, values_paid;
 };
 
@@ -249,7 +250,8 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
     lua_pushnil(L);
     while (lua_next(L, index) && n < count) {
         lua_pop(L, 1);
-        keys[n].data = lua_tolstring(L, -1, &keys[n].len); /* the table keeps it alive */
+        /* The string stays valid as long as it is a key of the table. */
+        keys[n].data = lua_tolstring(L, -1, &keys[n].len);
         n++;
     }
     qsort(keys, n, sizeof *keys, compare_keys);
@@ -303,7 +305,8 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
     while (lua_next(L, index)) {
         push_string_key(c, copy + 1, at);
         lua_pushvalue(L, -1);
-        /* Reported after the loop, so that the error does not depend on the order of the keys. */
+        /* Two keys may become the same string. That error is raised after the loop, so that it does
+         * not depend on the order of the keys. */
         collides = lua_rawget(L, copy) != LUA_TNIL || collides;
         lua_pop(L, 1);
         lua_insert(L, -2);

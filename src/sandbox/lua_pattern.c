@@ -197,7 +197,8 @@ static const char *expand_min(struct pattern *m, const char *s, const char *p, c
     }
 }
 
-/* Starts a capture at `s`, and matches the rest of the pattern. `what` is OPEN or POSITION. */
+/* Starts a capture at `s`, and matches the rest of the pattern. `what` is POSITION for the position
+ * capture "()", and OPEN for any other capture. */
 static const char *capture_open(struct pattern *m, const char *s, const char *p, ptrdiff_t what)
 {
     if (m->level >= PATTERN_CAPTURES_MAX) {

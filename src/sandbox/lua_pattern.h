@@ -15,7 +15,9 @@ struct pattern {
     int level; /* The number of captures, including unfinished ones. */
     struct {
         const char *start;
-        ptrdiff_t len; /* The length, or OPEN or POSITION (see lua_pattern.c). */
+        /* The capture's length, or a negative marker: OPEN for an unfinished capture, POSITION for
+         * "()". */
+        ptrdiff_t len;
     } capture[PATTERN_CAPTURES_MAX];
 };
 

@@ -4,8 +4,8 @@
 
 #include <lua.h>
 
-/* Pushes the module. `venue_zone` becomes its field of that name, and may be NULL. It also works in
- * a Lua state without a sandbox. [-0, +1] MAY_RAISE */
+/* Pushes the time zone module, with `venue_zone` (which may be NULL) as its field "venue_zone". It
+ * also works in a Lua state without a sandbox. [-0, +1] MAY_RAISE */
 void lua_time_zone_open(lua_State *L, const char *venue_zone);
 
 #endif

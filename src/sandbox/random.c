@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* ChaCha12 is used because every booking needs an ID, and no known attack reaches beyond 7
- * rounds. */
+/* The generator uses 12 ChaCha rounds instead of 20 for speed, because every booking needs a random
+ * ID. No known attack works on more than 7 rounds. */
 #define ROUNDS 12
 
 /* One row of the 4 x 4 cipher state, as a vector. The four columns of a round are independent, so

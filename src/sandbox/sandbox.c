@@ -34,8 +34,8 @@ struct sandbox *sandbox_of(lua_State *L)
 /* This is enough for about 50 nested calls of ordinary functions, and takes 8 KiB. */
 #define RESERVED_STACK_SLOTS 512
 
-/* The garbage collector never shrinks a stack below the space that its lowest frame has requested.
- */
+/* Reserves stack space for a Lua thread in which no function is running. The garbage collector
+ * never shrinks the stack below a size that was requested in that state. */
 bool sandbox_reserve_stack(lua_State *thread)
 {
     return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
@@ -70,14 +70,16 @@ static uint64_t monotonic_ns(void)
 /* Reading the CPU clock is a system call, so it is read only after this much time has passed on the
  * cheaper monotonic clock. */
 #define CPU_READ_INTERVAL_NS 200000
-/* The interval between calls of sb->busy, which is well below the shortest heartbeat interval. */
+/* The interval between calls of the callback sb->busy during a long run. It is well below the
+ * shortest Raft heartbeat interval. */
 #define BUSY_NS              2000000
 
-/* Memory use counts as high above 1/HIGH_MEMORY_DIVISOR of the limit, and the script's location is
- * then recorded for a later out-of-memory error. The threshold is low so that a budget check still
- * runs before a string that keeps doubling reaches the limit. */
+/* Once a script uses more than 1/HIGH_MEMORY_DIVISOR of its memory limit, each budget check records
+ * the current source line for a possible out-of-memory error. The threshold is low, so that a check
+ * still runs before a string that keeps doubling reaches the limit. */
 #define HIGH_MEMORY_DIVISOR 32
-/* C code that runs without the hook checks the clock after charging this many instructions. */
+/* The budget hook cannot run inside C functions, so sandbox_charge() checks the time limit itself
+ * after this many charged instructions. */
 #define CHARGES_PER_CHECK   50000
 
 static uint64_t cpu_ms_max(const struct sandbox *sb)
@@ -249,7 +251,7 @@ void sandbox_charge(lua_State *L, uint64_t n)
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
-    uint64_t time = ns / (cpu_ms_max(sb) * 10000u); /* A percent of a millisecond is 10,000 ns. */
+    uint64_t time = ns / (cpu_ms_max(sb) * 10000u); /* One percent of a millisecond is 10,000 ns. */
     uint64_t work = sb->spent / (sb->budget / 100 + 1);
     uint64_t most = time > work ? time : work;
     return most < 100 ? (unsigned)most : 100;
@@ -478,8 +480,8 @@ static void open_utf8(lua_State *L)
     lua_setfield(L, -2, "utf8");
 }
 
-/* Makes method calls on strings use the sandbox's string library, and locks the string metatable
- * (X2). */
+/* Makes method calls on strings use the sandbox's string library, and hides the string metatable
+ * from scripts. */
 static void lock_strings(lua_State *L)
 {
     lua_pushliteral(L, "");
@@ -517,7 +519,8 @@ static int open_protected(lua_State *L)
     sb->env_meta = luaL_ref(L, LUA_REGISTRYINDEX);
     sb->globals = luaL_ref(L, LUA_REGISTRYINDEX);
 
-    /* Make the standard library tables unreachable (X1). */
+    /* Remove the original standard libraries from the registry, so that scripts cannot reach their
+     * unsafe functions. */
     lua_newtable(L);
     lua_rawseti(L, LUA_REGISTRYINDEX, LUA_RIDX_GLOBALS);
     lua_pushnil(L);
@@ -623,8 +626,8 @@ struct compile {
     bool located; /* Lua's error message already starts with the chunk's name and the line. */
 };
 
-/* Compiles the struct compile that is passed as argument 1, and returns the function. Runs under
- * pcall. */
+/* Compiles a Lua chunk and gives it a read-only _ENV. Argument 1 points to a `struct compile` with
+ * the source text. It runs in a protected call, and returns the compiled function. */
 static int compile_protected(lua_State *L)
 {
     struct compile *c = lua_touserdata(L, 1);

@@ -52,13 +52,15 @@ struct sandbox {
     /* The interval, in instructions, with which the hook is currently installed. If `quantum`
      * grows, the new value takes effect the next time the hook runs. */
     int quantum_armed;
-    uint64_t slice;    /* A run yields after this many instructions. 0 disables slicing. */
-    uint64_t slice_ns; /* A sliced run also yields after this much CPU time. */
-    bool sliced;       /* Whether the last yield was the end of a slice. */
+    /* A run yields after this many instructions, so that other work can run. 0 means never. */
+    uint64_t slice;
+    uint64_t slice_ns; /* If `slice` is not 0, a run also yields after this much CPU time. */
+    bool sliced;       /* Whether the run last yielded because it reached `slice` or `slice_ns`. */
     bool over;         /* Whether the current run exceeded its budget. */
     bool no_memory;    /* Whether the current run hit the memory limit. */
     char where[SANDBOX_WHERE_BYTES]; /* Where the budget ran out, such as "policy.lua:12". */
-    /* Where the script was at the last budget check with high memory use, or "". */
+    /* The script's FILE:LINE at the last budget check at which its memory use was high, or "".
+     * Out-of-memory errors report this location. */
     char high_memory_at[SANDBOX_WHERE_BYTES];
     /* Called every few milliseconds during a long run. May be NULL. It must not use this Lua
      * state. */
@@ -108,16 +110,16 @@ void sandbox_disarm(lua_State *co);
 /* Writes "FILE:LINE" of the innermost running Lua function, or "" if there is none. It never raises
  * an error. */
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES]);
-/* Shortens the hook's interval if a newly allocated block requires it. The allocator may call this
- * at any time. */
+/* Makes the budget hook run more often if a large allocation has lowered sb->quantum. The allocator
+ * may call this at any time. */
 void sandbox_shorten_interval(struct sandbox *sb);
 /* Makes the hook check the budget at the next instruction. The allocator may call this too. */
 void sandbox_check_soon(struct sandbox *sb);
 /* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
  * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);
-/* Returns the percentage of the run's budget that is used: of its instructions or of its CPU time,
- * whichever is higher. */
+/* Returns how much of its budget the current run has used, in percent. This is the higher of the
+ * percentages for instructions and for CPU time. */
 unsigned sandbox_used(const struct sandbox *sb);
 /* Like lua_pcall(L, args, LUA_MULTRET, 0), but the call also fails once the run has used `percent`
  * of its budget. The remaining budget is left for the caller. */

@@ -103,9 +103,9 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* Shrinks a block when no memory is left for a new one, because Lua requires that shrinking never
- * fails (P2). The tail of a small block goes to a free list. A large block becomes a pool chunk
- * that contains the shrunken block. */
+/* Shrinks a block without allocating, because Lua requires that shrinking never fails. The unused
+ * end of a small block goes to a free list. A large block is turned into a chunk of the pool, with
+ * the shrunken block inside it. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;
