@@ -12,7 +12,7 @@ local GROUPS = {
     { "values", "Key-value store" }, { "cluster", "Cluster" }, { "scripts", "Scripts and webhooks" },
     { "session", "Session" },
     { "classic", "Classic commands", "These commands keep the names of an older Python reservation console, in which "
-        .. "an event is called a showtime. New programs should use the commands that they refer to." },
+        .. "an event is called a showtime. New programs should use the equivalent commands that their help names." },
 }
 
 local INTRODUCTION = [[
@@ -63,8 +63,8 @@ local CONVENTIONS = [[
 | `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
 | `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
 
-Each entry says whether its command is a write, a read or a node command. A local read may lag a few milliseconds behind
-writes that went through other nodes. A node command runs on the node that receives it.
+Each command's section says whether it is a write, a read or a node command. A local read may lag a few milliseconds
+behind writes that went through other nodes. A node command runs on the node that receives it.
 
 The `usher` binary also accepts these options:
 
@@ -79,7 +79,7 @@ The `usher` binary also accepts these options:
 
 ## Access levels
 
-Each level includes the ones above it in this table.
+Each access level includes the permissions of the levels that are listed before it in this table.
 
 | Level | Allows |
 |---|---|
@@ -93,8 +93,8 @@ page names the lowest staff role that is allowed to.
 
 ## Common errors
 
-Each entry lists the errors that are specific to its command. Any command can also fail with `BADARG` if an argument is
-malformed, with `NOAUTH` or `NOPERM` if the user lacks the access level, and with the temporary errors in the
+Each command's section lists the errors that are specific to it. Any command can also fail with `BADARG` if an argument
+is malformed, with `NOAUTH` or `NOPERM` if the user lacks the access level, and with the temporary errors in the
 [error reference](errors.md).]]
 -- luacheck: pop
 
@@ -204,8 +204,9 @@ local function text()
         index[i] = { group[2], table.concat(links, ", ") }
     end
     local links = {}
-    entries[#entries + 1] = "## Subcommands of the binary\n\nThe `usher` binary runs these itself, so they exist only "
-        .. "on the command line. They exit with status 0 on success, 1 on failure, and 2 for invalid arguments."
+    entries[#entries + 1] = "## Subcommands of the binary\n\nThe `usher` binary runs these subcommands itself, "
+        .. "so they exist only on the command line. "
+        .. "They exit with status 0 on success, 1 on failure, and 2 for invalid arguments."
     for i, subcommand in ipairs(subcommands) do
         links[i] = ("[%s](#usher-%s)"):format(subcommand.name, (subcommand.name:gsub(" ", "-")))
         add_subcommand(entries, subcommand)

@@ -28,7 +28,7 @@ local CODES = {
     CONFLICT = { "The current state does not allow the request", NO,
         "For example, the order is already booked, an ID is already in use, or the price differs from `--price`. "
             .. "Reusing a request ID with different arguments also causes this error. With an `Idempotency-Key` "
-            .. "header, that case has HTTP status 422.",
+            .. "header, such a reuse gets HTTP status 422.",
         "Read the current state, for example with `order`, and then decide." },
     NOQUORUM = { "No majority of the nodes is reachable", LATER,
         "The cluster has no leader, either because an election is in progress or because too many nodes are down. "
@@ -51,7 +51,7 @@ local CODES = {
         "Too much work is in progress, or the client has exceeded a rate limit. Nothing was changed.",
         "Wait and retry. Over HTTP, the `Retry-After` header says how long to wait." },
     TOOBIG = { "The request is too large", NO, "The request exceeds one of the [limits](limits.md).",
-        "Split it into smaller requests." },
+        "Split the request into smaller ones." },
     NOSPACE = { "The disk is full", LATER, "The leader's disk has too little free space. Nothing was changed.",
         "Free some space. Writes then resume automatically. Reads keep working in the meantime." },
     INTERNAL = { "The policy or the node has a bug", NO,
@@ -84,8 +84,8 @@ remembered.
 
 ## Hints that programs can read
 
-The parts of a hint are separated by `; `. The following parts always keep their form. Over HTTP, the same information
-is available in fields.
+The parts of a hint are separated by `; `. The format of the following parts never changes. Over HTTP, the same
+information is available in fields.
 
 | Part | Meaning | HTTP field |
 |---|---|---|

@@ -9,7 +9,7 @@ Every [command](commands.md) responds with JSON. The response is the same over H
 API. The console and the command line show it as a table, unless you ask for JSON with `-w json`. A node also serves
 these types as JSON Schema in `/openapi.json`.
 
-- The fields on this page stay in all later versions. New fields may be added, so ignore those that you do not know.
+- Later versions will keep every field on this page. New fields may be added, so ignore those that you do not know.
 - IDs are strings, even if they look like numbers.
 - A `time` is an integer that counts milliseconds since 1970.
 - An amount of `money` is an integer in the minor unit of the currency, such as cents.

@@ -97,12 +97,14 @@ end)
 -- The limits for the shop's guests that share a network address. One IPv4 address may serve a whole company or part of
 -- a mobile network, so the defaults allow for about ten buyers.
 local guest_limits = types.record {
-    { "holds", types.integer(1, 1000), default = 40, help = "The number of holds and waiting list entries." },
-    { "seats", types.integer(1, 1000000), default = 200, help = "The number of seats in those holds and entries." },
+    { "holds", types.integer(1, 1000), default = 40,
+        help = "The most holds and waiting list entries that the guests at one IP address may have." },
+    { "seats", types.integer(1, 1000000), default = 200,
+        help = "The most seats that the guests at one IP address may hold or wait for." },
     { "booked", types.integer(1, 1000000), default = 200,
-        help = "The number of seats per hour that guests book without `web.checkout`." },
+        help = "The most seats per hour that the guests at one IP address may book, if `web.checkout` is not set." },
     { "changes", types.integer(1, 1000000), default = 600,
-        help = "The number of requests per minute that change something." },
+        help = "The most write requests per minute that the guests at one IP address may send." },
     { "codes", types.integer(1, 1000), default = 40,
         help = "The number of different codes, such as vouchers, that guests may try in ten minutes." },
     { "streams", types.integer(1, 1000000), default = 200, help = "The number of open streams." },
@@ -121,7 +123,8 @@ local web = types.record {
     { "files", types.string,
         help = "A folder whose files override or add to the built-in files under `/page/`.",
         reload = "An edited file is served at the next page load." },
-    { "embed", types.list(origin), help = "Sites that may show the shop in a frame. The staff page is never framed." },
+    { "embed", types.list(origin),
+        help = "Sites that may show the shop in a frame. No site may frame the staff page." },
     { "shop", shop, default_text = "open only if the profile has no `users`",
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
     { "guest_limits", guest_limits, default = {}, default_text = "the defaults of its keys",
@@ -217,7 +220,7 @@ local plugin = types.record {
             .. "variable is not set, the node starts without that secret and `doctor` reports it." },
     { "outgoing", types.list(outgoing_url), default_text = "all of `outgoing`",
         show = function(list) return list and #list > 0 and list or nil end,
-        help = "The URLs that this plugin may request. The profile's own `outgoing` must allow them too." },
+        help = "The URLs that this plugin may request. The top-level key `outgoing` must allow them too." },
 }
 
 local mail = types.record {
@@ -244,7 +247,7 @@ return {
             .. "counting from 0. The first node bootstraps a new cluster.",
         reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
     { "data", types.string, default_text = "`\"data\"`",
-        help = "The parent of the data directories. A node stores its data in `DATA/PROFILE/ADDRESS`." },
+        help = "The folder that contains the data directories. A node stores its data in `DATA/PROFILE/ADDRESS`." },
     { "web", web, help = "Enables HTTP: the API, the shop and the staff page." },
     { "tls", tls, help = "Enables TLS for clients. With `\"auto\"`, the cluster derives its own certificate "
         .. "authority from `secret`, which must then have at least 24 characters." },
@@ -264,16 +267,17 @@ return {
         default_text = "64 MiB or the size of the last snapshot, whichever is larger",
         help = "The number of log bytes after which a node writes a snapshot." },
     { "replay_window", retention, shown_as = "replay_window_ms", default = 2 * 86400000, default_text = '`"2d"`',
-        help = "How long requests can be debugged and rehearsed. A node also writes a snapshot at this interval." },
+        help = "How long a node keeps past requests for the debugger and for rehearsals. "
+            .. "A node also writes a snapshot at this interval." },
     { "replay_bytes", types.integer(1 << 16, 1 << 34),
         default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set",
-        help = "The memory limit for log entries from before the newest snapshot, kept for `replay_window`." },
+        help = "The memory limit for the log entries that a node keeps only so that requests can be replayed." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
         default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,
         help = "The limit on Lua instructions for one script. The default allows about half a minute of computing." },
     { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
-        help = "The size at which `append` starts a new file." },
+        help = "The file size at which the script function `append` rotates a file." },
     { "secret", types.string, shared = true, show = function(value) return value ~= nil end,
         help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
             .. "`secret` and `users` are set, a node accepts connections from its own machine only." },

@@ -138,7 +138,7 @@ function check(name, f) end
 
 -- ---- Defining commands ----
 
---- Creates a command. A node script adds it by returning it, alone or in a list.
+--- Creates a command. To register it, a node script returns the command or a list of commands.
 ---@param spec NodeCommandSpec The command's definition.
 ---@return table command The command.
 function command(spec) end

@@ -66,7 +66,7 @@ local M = {}
 ---@field has_returns? boolean For `paid`, whether the payment already has refunds or chargebacks.
 ---@field expires_at? integer For `open`, when the checkout ends.
 
---- A refund that a provider must start.
+--- A refund that Usher asks the payment provider to make.
 ---@class RefundRequest
 ---@field reference string The provider's ID of the payment.
 ---@field amount integer The amount in minor units.

@@ -49,8 +49,8 @@ function M.max_per_customer(n, spec)
 end
 
 --- Limits the number of places that one order can have at an event. The rule is checked again when a hold is confirmed,
---- because the customer may have released some places. A move is evaluated if it changes the number of places at the
---- event.
+--- because the customer may have released some places. The rule also checks a move to other seats if the move changes
+--- the number of places at the event.
 ---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number must be
 --- between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold may have any size, and the limits
 --- apply only when it is booked.

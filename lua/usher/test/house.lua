@@ -641,7 +641,7 @@ end
 ---@return "free"|"held"|"booked"|"blocked" status The current status.
 function House:status(label, event) return self:seat(label, event).status end
 
---- Counts the numbered seats that have a status.
+--- Counts the numbered seats that have the given status.
 ---@param status "free"|"held"|"booked"|"blocked" The status to count.
 ---@param event? string The event's ID. The default is the first event.
 ---@return integer count The number of seats.

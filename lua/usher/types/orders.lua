@@ -87,7 +87,7 @@
 ---@field kept? integer The amount of non-refundable charges that the venue kept.
 ---@field seats? table[] The places that were cancelled.
 
---- An entry of the ledger. It has all fields of the [response](responses.md#ledgerentry) with this name.
+--- An entry of the ledger. It has all fields of the [response type](responses.md#ledgerentry) `LedgerEntry`.
 ---@class LedgerEntry
 ---@field entry integer The entry's number.
 ---@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in" What the entry records.

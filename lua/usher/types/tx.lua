@@ -160,13 +160,14 @@ function Tx:enqueue(name, data, options) end
 ---@return table<string, true> codes The codes.
 function Tx:codes(order) end
 
---- Lists one of the request's codes under `codes_applied` in the response. Usher automatically lists the codes that
---- change a price or a rule's decision, so call this method only for a code that a hook acts on.
+--- Marks one of the request's codes as applied, so that the response lists it under `codes_applied`. Usher
+--- automatically lists the codes that change a price or a rule's decision, so call this method only for a code that a
+--- hook acts on.
 ---@param code string The code, as it was typed.
 function Tx:code_applied(code) end
 
---- Makes the rules see the given voucher or access codes, and no user, instead of those of the current request. Use
---- this method to carry out a customer's earlier request during another client's command, as the waiting list does.
+--- Hides the current request's codes and user from the rules, and shows them the given voucher or access codes instead.
+--- Use this method to carry out a customer's earlier request during another client's command, as the waiting list does.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
@@ -194,7 +195,7 @@ function Tx:take(t) end
 ---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
---- Changes when a hold expires. The rules for the verb `extend` evaluate the request.
+--- Changes when a hold expires. The rules that have `extend` in their `on` list evaluate the request.
 ---@param order Order The hold.
 ---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules and `hold_max`.
@@ -228,8 +229,8 @@ function Tx:pay(order, payment) end
 ---@return LedgerEntry entry The last entry that was written.
 function Tx:refund(order, options) end
 
---- Waives money that was withheld when tickets were cancelled, so that it is owed as a refund. It needs feature
---- level 3.
+--- Gives up money that the venue kept when tickets were cancelled, such as a fee, and records it as a refund that is
+--- owed. It needs feature level 3.
 ---@param order Order The order, which may have any status.
 ---@param amount integer The maximum amount of withheld money to waive, in minor units.
 ---@param to? Order Another order. The waived money pays that order's balance first, and only the rest is refunded.
@@ -268,8 +269,8 @@ function Tx:reseat(order, seats, options) end
 ---@return Order other The second order after the swap.
 function Tx:swap(one, seats, other, other_seats, options) end
 
---- Transfers a live order to another customer. The rules for the verb `give` evaluate the request, with the new
---- customer as `ask.customer`. It needs feature level 2, and fails with `CONFLICT` below that.
+--- Transfers a live order to another customer. The rules that have `give` in their `on` list evaluate the request, with
+--- the new customer as `ask.customer`. The method needs feature level 2, and fails with `CONFLICT` at level 1.
 ---@param order Order The order.
 ---@param customer string The ID of the new customer.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules.
@@ -277,8 +278,8 @@ function Tx:swap(one, seats, other, other_seats, options) end
 function Tx:give(order, customer, options) end
 
 --- Moves some of an order's places into a new order, without freeing them in between. The price and the payments are
---- divided between the two orders. If the order is a hold, both orders are then priced again. The rules for the verb
---- `split` evaluate the request.
+--- divided between the two orders. If the order is a hold, both orders are then priced again. The rules that have
+--- `split` in their `on` list evaluate the request.
 ---@param order Order The order to split.
 ---@param seats SeatLike[] The places for the new order.
 ---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
@@ -370,7 +371,8 @@ function Tx:judge(ask) end
 --- For a seat, the method returns up to 16 free blocks of adjacent seats in the same category, nearest first.
 ---
 --- For an area, the method returns other areas of the event that have enough free places. Areas of the same category
---- come first, ordered by their distance in the chart's list. The search examines at most a few hundred areas.
+--- come first, ordered by how close they are to the given area in the chart's list of areas. The search examines at
+--- most a few hundred areas.
 ---@param seat Seat|Area The starting point.
 ---@param count integer The number of places needed.
 ---@param options? NearOptions|integer For a seat, the search options. For an area, the maximum number of results.

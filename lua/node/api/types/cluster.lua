@@ -48,7 +48,8 @@ object("ActivePolicy", "The policy that a node uses.", {
     VERSION, { "hash", "string", "The SHA-256 of the bundle. It is empty for the default policy." },
 })
 
-object("MemberStatus", "The status that a member last reported. The optional fields are omitted until it reports.", {
+object("MemberStatus", "The status that a member last reported. The optional fields are omitted until the "
+    .. "member's first report arrives.", {
     ADDRESS,
     { "role", "NodeRole", "The member's role." },
     IS_LEADER,
@@ -77,7 +78,7 @@ alias("Nodes", "Node[]", "The members of the cluster.")
 
 object("Leader", "The current leader.", { { "leader", "string", "The leader's address." }, TERM })
 
-object("Health", "The result of a test write.", {
+object("Health", "The cluster's health, which `health` determines by committing an empty log entry.", {
     { "status", "'ok'|'degraded'", "Whether the cluster is fully healthy." },
     { "why?", "string", "Why the cluster is not fully healthy." },
     { "leader", "string", "The leader's address." },
@@ -102,7 +103,8 @@ object("MemberChange", "The result of adding, removing or replacing a member.", 
     VOTERS, QUORUM, MESSAGE,
 })
 
-object("QuorumForecast", "The quorum in one scenario. A dry run of a membership change returns three scenarios.", {
+object("QuorumForecast", "The voters and the quorum in one scenario. A dry run of a membership change returns three "
+    .. "scenarios: before the change, after it, and after one more node has failed.", {
     { "case", "'before'|'after'|'after, and one more failure'", "The scenario." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
     { "may_fail", "integer", "How many more voters may fail before writes stop." },
@@ -139,7 +141,7 @@ object("Snapshot", "A snapshot that was written.", {
     MESSAGE,
 })
 
-object("StateCounts", "The contents of the replicated state.", {
+object("StateCounts", "The number of objects of each kind in the replicated state, and their memory use.", {
     { "charts", "integer", "The number of seating charts." },
     { "events", "integer", "The number of events." },
     { "seats", "integer", "The number of seats at all events." },

@@ -21,7 +21,8 @@ object("Problem", "An error over HTTP, in the format of RFC 9457. It never ident
     { "traceback?", "string[]", "In an operator's dry run, the line of the policy that failed, and its callers." },
 })
 
-object("More", "The last element of a list that was cut off, which happens after 1,000 elements.", {
+object("More", "A marker at the end of an incomplete list. A response holds at most 1,000 elements, and this "
+    .. "marker tells you how to fetch the rest.", {
     { "more", "true", "Marks this element." },
     { "next", "string", "The command that continues the list, such as `orders --after 7H2K`." },
 })

@@ -196,7 +196,7 @@ object("Arrangement", "Where the seat map draws the sections of a chart.", {
     INDEX,
 })
 
-alias("SectionNames", "string[]", "The sections of one level, from left to right.")
+alias("SectionNames", "string[]", "The names of the sections that the seat map draws side by side, from left to right.")
 
 object("SeatName", "The section, row and number of a seat, as printed on a ticket.", {
     { "seat", "string", "The seat's label." },

@@ -97,7 +97,7 @@ object("Argument", "An argument or option of a command.", {
     { "help?", "string", "What it means." },
 })
 
-object("Completions", "The ways to continue a console line.", {
+object("Completions", "The Tab completions for a partly typed console line.", {
     { "from", "integer", "The byte offset of the word that is being completed." },
     { "items", "Completion[]", "The candidates." },
     { "hint?", "string", "A description of the argument that is expected." },
@@ -169,7 +169,8 @@ object("GuestKey", "The secret that identifies a guest.", {
     { "key", "string", "The key. Anyone who has it can change the guest's orders." },
 })
 
-object("GuestKeyAccepted", "The result of sending a guest key.", { { "key", "true", "The cookie was set." } })
+object("GuestKeyAccepted", "The result of sending the key from a buyer's personal link to the shop.",
+    { { "key", "true", "The cookie was set." } })
 
 section "Webhooks"
 
@@ -220,7 +221,7 @@ object("ShowtimeState", "The taken seats of an event, as `get-state` lists them.
     INDEX,
 })
 
-object("ClassicStatus", "A node's status with the classic field names.", {
+object("ClassicStatus", "A node's status, as the classic command `get-node-status` returns it.", {
     { "self", "string", "The node's address." },
     { "state", "NodeRole", "Its role." },
     { "leader", "string", "The leader's address." },

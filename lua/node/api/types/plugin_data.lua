@@ -9,7 +9,7 @@ declare.object("PluginValue", "One of a plugin's own keys.", {
     declare.INDEX,
 })
 
-declare.object("PluginKeys", "Some of a plugin's own keys.", {
+declare.object("PluginKeys", "One page of the keys in a plugin's key-value data.", {
     { "keys", "string[]", "The keys in order. If there are 1,000, more may follow." },
     declare.INDEX,
 })

@@ -49,8 +49,8 @@ object("PolicyCheck", "The result of `policy check`.", {
     WARNINGS,
 })
 
-object("ReplayDownload", "The result of `policy download`. For the part `window`, the response has all fields "
-    .. "except `nodes_missing`.", {
+object("ReplayDownload", "The result of `policy download`. If the part `window` was requested, the response has "
+    .. "all fields except `nodes_missing`.", {
     { "start?", "integer", "The index of the snapshot to replay from, or 0 for the empty state." },
     { "commit?", "integer", "The index of the last entry that this node has applied." },
     { "zone?", "string", "The time zone of events that have none." },
@@ -97,7 +97,7 @@ object("LineCost", "The cost of one line of a policy, a plugin or a built-in rul
     { "source?", "string", "The line's text, if it is part of the policy." },
 })
 
-object("Tally", "A group of requests in a rehearsal.", {
+object("Tally", "The totals for the requests that had the same kind of outcome in a policy rehearsal.", {
     { "count", "integer", "The number of requests." },
     { "seats", "integer", "The number of seats in them." },
     { "money", "money", "Their value. For different seats or prices, it is the difference." },

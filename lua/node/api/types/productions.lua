@@ -40,7 +40,7 @@ object("Programme", "One page of the programme.", {
     AFTER, INDEX,
 })
 
-object("Production", "A show with its dates, prices and sale dates.", {
+object("Production", "A show with its performance dates, its prices and the schedule of its sale.", {
     PRODUCTION,
     { "title", "string", "The title." },
     { "text", "string", "The description, as plain text." },

@@ -6,7 +6,7 @@ section "Searches and reports"
 
 alias("FoundOrders", "(FoundOrder|More)[]", "The orders that match a search, newest first.")
 
-object("FoundOrder", "An order that matches a search. The command `order` returns its other fields.", {
+object("FoundOrder", "An order that matches a search. To get all of the order's fields, use the command `order`.", {
     { "order", "string", "The order's ID." },
     { "status", "OrderStatus", "The order's status." },
     declare.CUSTOMER,

@@ -22,7 +22,8 @@ object("Ticket", "A ticket for one person.", {
     { "admitted", "boolean", "True if the ticket has been used." },
 })
 
-object("FoundTicket", "The ticket that a code identifies. For an order's ID, it has only `order` and `status`.", {
+object("FoundTicket", "The ticket that a code identifies. If the code is an order's ID, the response has only "
+    .. "`order` and `status`.", {
     { "order?", "string", "The ID of the order that has the ticket. A guest does not get it for a ticket's code." },
     { "status", "OrderStatus", "The order's status. Only the tickets of a booked order are valid." },
     { "event?", "string", "The event's ID." },
@@ -43,7 +44,7 @@ object("WebhookAdmission", "The `data` of a webhook message about a check-in.", 
     { "currency?", "string", "The currency of `balance`." },
 })
 
-object("AdmittedPlace", "A seat, or several places in an area, whose check-in has changed.", {
+object("AdmittedPlace", "A seat, or several places in an area, whose check-in was recorded or undone.", {
     extends = "ScannedTicket", { "count?", "integer", "The number of places. Only for an area." },
 })
 
