@@ -311,7 +311,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
     spec/functional/language_server spec/functional/membership spec/functional/rehearse
-    spec/unit/plan_property spec/page/staff
+    spec/unit/plan_property spec/page/staff spec/functional/power_cut
     spec/functional/http_rolling spec/functional/jobs_failover spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/payment_proof spec/functional/payment_providers
     spec/functional/payment_sdks spec/functional/plugin_faults spec/functional/quorum
@@ -368,6 +368,12 @@ target_link_options(usher_faults PRIVATE -fno-sanitize=all)
 target_link_libraries(usher_faults PRIVATE ${CMAKE_DL_LIBS})
 add_executable(hostile_peer ${PROJECT_SOURCE_DIR}/tests/shim/hostile_peer.c)
 target_link_libraries(hostile_peer PRIVATE usher_raftio)
+# Specs load this module into lua5.4, so it must not be instrumented either.
+add_library(loop_disk MODULE ${PROJECT_SOURCE_DIR}/tests/shim/loop_disk.c)
+set_target_properties(loop_disk PROPERTIES PREFIX "")
+target_include_directories(loop_disk SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
+target_compile_options(loop_disk PRIVATE -fno-sanitize=all)
+target_link_options(loop_disk PRIVATE -fno-sanitize=all)
 
 # ---- Specs: busted runs each file as a test of its own --------------------------
 file(GLOB_RECURSE specs CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -394,7 +400,7 @@ set_property(TEST spec/functional/terminal spec/functional/membership spec/funct
 # This spec uses an election timeout of 100 ms, which parallel tests could trigger.
 set_property(TEST spec/functional/slow_policy PROPERTY RUN_SERIAL ON)
 # The programs and libraries that specs use.
-add_custom_target(spec_programs DEPENDS usher usher_house usher_faults hostile_peer
+add_custom_target(spec_programs DEPENDS usher usher_house usher_faults hostile_peer loop_disk
                                         usher-embed-example)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/sim/*.c)

@@ -5,16 +5,18 @@
 # test counts as two.
 
 # run_tests PRESET CTEST-ARGUMENT...: runs the selected tests in parallel and counts their cases. It prints one line
-# per file, and the output of failed tests.
+# per file, the output of failed tests, and the cases that cannot run on this machine.
 run_tests() {
     local preset=$1 log=build/$1/Testing/Temporary/LastTest.log ok bad
     shift
     rm -f "$log"
     ctest --test-dir "build/$preset" -j $(($(nproc) * 2)) --output-on-failure --no-label-summary "$@" 2>&1 |
         sed -uE '/^(Internal ctest|Test project| +Start +[0-9]+:|$)/d; /^100% tests passed/,$d' >&2 || true
+    local skipped; skipped=$(sed -n 's/^ok [0-9]* - # SKIP /not checked: /p' "$log" 2>/dev/null || true)
+    [ -z "$skipped" ] || say "$skipped"
     read -r ok bad < <(awk -f .ci/count.awk "$log") || true
     PASSED=$((PASSED + ok)) FAILED=$((FAILED + bad))
-    [ $((ok + bad)) -gt 0 ] || { echo "no such case" >&2; FAILED=$((FAILED + 1)); }
+    [ $((ok + bad)) -gt 0 ] || [ -n "$skipped" ] || { echo "no such case" >&2; FAILED=$((FAILED + 1)); }
 }
 
 # Builds the released versions, 0.1.0 and 0.2.0. spec/released checks that programs written against
