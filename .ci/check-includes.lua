@@ -37,7 +37,7 @@ local submodules = {
     ["cluster/health"] = { "cluster/wire", "cluster/core", "cluster/raft", "cluster/log", "cluster/members" },
     ["cluster/recovery"] = { "cluster/wire", "cluster/core", "cluster/snapshot" },
     ["cluster/loop"] = { "cluster/wire", "cluster/core", "cluster/raft", "cluster/log", "cluster/reads",
-        "cluster/snapshot", "cluster/members", "cluster/health" },
+        "cluster/snapshot", "cluster/members", "cluster/health", "cluster/recovery" },
     ["net/page"] = {},
     ["net/resp"] = {},
     ["net/tls"] = {},

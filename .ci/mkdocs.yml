@@ -70,6 +70,7 @@ nav:
           - guides/members.md
           - guides/monitor.md
           - guides/backup.md
+          - guides/archive.md
           - guides/recover.md
           - guides/upgrade.md
   - Concepts:

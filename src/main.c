@@ -179,16 +179,22 @@ static int recover_program(struct program_options *o)
 /* Parses the options of `usher restore` or `usher recover`, whichever `word` names, and runs it. */
 static int offline_program(struct program_options *o, const char *word, int argc, char **argv)
 {
-    const struct option_def defs[] = {
-        { "--id", &o->id, NULL },     { "--config", &o->profile, NULL },
-        { "--file", &o->file, NULL }, { "--data", &o->data, NULL },
-        { "--user", &o->user, NULL }, { "-w", &o->format, NULL },
-        { "--yes", NULL, &o->yes },   { NULL, NULL, NULL }
-    };
-    if (options_parse(o, argc, argv, defs) != 0) {
+    const struct option_def defs[] = { { "--until", &o->until, NULL },
+                                       { "--archive", &o->archive, NULL },
+                                       { "--dry-run", NULL, &o->dry_run },
+                                       { "--id", &o->id, NULL },
+                                       { "--config", &o->profile, NULL },
+                                       { "--file", &o->file, NULL },
+                                       { "--data", &o->data, NULL },
+                                       { "--user", &o->user, NULL },
+                                       { "-w", &o->format, NULL },
+                                       { "--yes", NULL, &o->yes },
+                                       { NULL, NULL, NULL } };
+    bool restore = strcmp(word, "restore") == 0; /* Only `restore` has the first three options. */
+    if (options_parse(o, argc, argv, restore ? defs : defs + 3) != 0) {
         return EXIT_USAGE;
     }
-    return strcmp(word, "restore") == 0 ? restore_program(o) : recover_program(o);
+    return restore ? restore_program(o) : recover_program(o);
 }
 
 /* ---- Manual page and shell completion ---- */

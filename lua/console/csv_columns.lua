@@ -69,7 +69,7 @@ local LAYOUTS = {
     plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },
     policy = { POLICY_VERSION, layout "right already warnings" },
     status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
-        .. " snapshot term uptime_ms version waiting draining orders_to_migrate") },
+        .. " snapshot term uptime_ms version waiting draining orders_to_migrate archive") },
     ["transfer-leader"] = { layout("leader from message transferred", "transferred") },
     drain = { layout("leader draining message", "draining") },
     webhooks = { layout("webhook url state waiting since last last_at next", "state") },

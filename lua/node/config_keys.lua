@@ -236,6 +236,24 @@ local mail = types.record {
     CA,
 }
 
+local archive = types.with_short_form("directory or table", types.record {
+    { "dir", types.string, required = '"/var/lib/usher/archive"',
+        help = "The directory of the archive. Each node writes to the folder `DIR/ADDRESS`." },
+    { "keep", retention, shown_as = "keep_ms", default = 14 * 86400000, default_text = '`"14d"`', show_default = true,
+        help = "How far back a restore can go. Older files are deleted." },
+}, function(_, value) return type(value) == "string" and { dir = value } or value end)
+
+-- The cipher's key is derived with a fast hash, so a key must be too long to guess. An error must not reveal it.
+local backup_key = {
+    name = "string",
+    check = function(path, value)
+        if #types.expect(path, value, "string") < 32 then
+            fail(path, "must have at least 32 characters; generate a key with: openssl rand -hex 32")
+        end
+        return value
+    end,
+}
+
 local function unless_empty(t) return t and next(t) and t or nil end
 
 ---@type ConfigKey[]
@@ -272,6 +290,12 @@ return {
     { "replay_bytes", types.integer(1 << 16, 1 << 34),
         default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set",
         help = "The memory limit for the log entries that a node keeps only so that requests can be replayed." },
+    { "archive", archive, help = "Archives the log continuously, so that `restore --until` can return to any point." },
+    { "backup_key", types.with_short_form("string or list", types.list(backup_key, { nonempty = true }),
+        function(path, value) return type(value) == "table" and value or { backup_key.check(path, value) } end),
+        show = function(value) return value and true end,
+        help = "A random key of at least 32 characters that encrypts backups and the archive. With a list, the first "
+            .. "key encrypts and any of them decrypts." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
         default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,

@@ -108,6 +108,13 @@ struct cluster_options {
     /* Size limit of the log that is kept for replays. 0 selects the default (see
      * cluster_replay_bytes()). */
     uint64_t replay_bytes;
+    /* The directory to which the log is archived, or NULL, and for how long it must allow a
+     * restore. */
+    const char *archive_dir;
+    uint64_t archive_keep_ms;
+    /* The keys for backups and the archive (see recovery/frame_file.h), or NULL. They are not
+     * copied, so they must outlive the cluster. */
+    const char *const *backup_keys;
     /* The size of a log segment and the disk space to keep free (see struct journal_options). 0
      * selects the default. */
     uint64_t segment_bytes, reserve_bytes;

@@ -103,6 +103,11 @@ struct config_plugin {
     char **outgoing; /* The URLs that the plugin may request. */
 };
 
+struct config_archive {
+    char *dir; /* NULL if the log is not archived. */
+    uint64_t keep_ms;
+};
+
 struct config {
     char *file;    /* The path that was read. */
     char *profile; /* The profile's name. */
@@ -114,6 +119,8 @@ struct config {
     size_t users_count;
     struct config_web web;
     struct config_tls tls;
+    struct config_archive archive;
+    char **backup_keys; /* The first key encrypts, and any of them decrypts. */
     struct config_outgoing outgoing;
     struct config_plugin *plugins; /* Sorted by name. */
     size_t plugins_count;

@@ -204,11 +204,17 @@ return {
         example = "usher tls ca --config secure",
     },
     {
-        name = "restore", since = "0.1.0", usage = "restore FILE [--id N] [--config PROFILE] [--data DIR]",
+        name = "restore", since = "0.1.0",
+        usage = "restore [FILE] [--until POINT] [--archive DIR] [--dry-run] [--id N] [--config PROFILE] [--data DIR]",
         description = "Creates the data directory of a new one-node cluster from a [backup](../guides/backup.md). "
-            .. "The directory must be empty. Start the node afterwards, and add the others with `add-node`.",
+            .. "The directory must be empty. Start the node afterwards, and add the others with `add-node`. "
+            .. "The new cluster's jobs are paused until `jobs resume`.",
         options = {
-            { "FILE", "The backup file." },
+            { "FILE", "The backup file. With `--until`, it defaults to a backup in the archive." },
+            { "--until POINT", "Continues with the [archived log](../guides/archive.md) up to a log index, a time with "
+                .. "an offset, or `end`, and lists the orders and payments after that point." },
+            { "--archive DIR", "The archive to read. It defaults to the profile's `archive`." },
+            { "--dry-run", "Verifies the state and prints the result, but writes nothing." },
             { "--id N", "The position of the node's address in the profile's `nodes`." },
             CONFIG, DATA,
         },

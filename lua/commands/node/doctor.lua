@@ -378,6 +378,16 @@ local function check_backup(status)
         "run `backup FILE` or schedule it in a script, unless another node takes the backups")
 end
 
+--- Checks that this node's log archive keeps up. Returns nil if the profile has no archive.
+local function check_archive(archive)
+    if not archive then return nil end
+    if not archive.error and archive.lag_ms < 60000 then
+        return row("archive", "ok", ("up to entry %d in %s"):format(archive.index, archive.folder))
+    end
+    return row("archive", "warn", archive.error or ("%d seconds behind"):format(archive.lag_ms // 1000),
+        ("check the disk of %s and its permissions; the node keeps trying"):format(archive.folder))
+end
+
 --- Checks whether this node has seen a client resend a write without a request ID.
 local function check_clients(status)
     if status.resent == 0 then return row("clients", "ok", "no client has resent a write without a request ID") end
@@ -433,6 +443,7 @@ return {
             payment_checks.add(rows)
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
+            rows[#rows + 1] = check_archive(node.archive())
             rows[#rows + 1] = check_clients(status)
             for _, check in ipairs(node.checks()) do
                 rows[#rows + 1] = row(check.name, SEVERITIES[check.status] and check.status or "error", check.text,

@@ -85,6 +85,7 @@ struct cluster {
     struct members_state *members_state;
     struct health_state *health_state;
     struct loop_state *loop_state;
+    struct archiver *archiver; /* NULL if the log is not archived. */
 };
 
 static inline uint64_t now_ms(const struct cluster *c) { return c->env->ops->mono_ms(c->env); }

@@ -19,6 +19,7 @@
 #include "cluster/loop/loop_state.h"
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "cluster/wire/raft_message.h"
 
@@ -253,6 +254,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     c->store = store_new();
     int rv =
         copy_options(c, o) == 0 && c->store != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    rv = rv != 0 ? rv : archiver_open(c, e);
     rv = rv != 0 ? rv : recover_state(c, &term, &vote, e);
     rv = rv != 0 ? rv : driver_open(c, e);
     rv = rv != 0 ? rv : dispatch_open(c, e);

@@ -15,6 +15,7 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
 /* The process must stop within a few seconds (see node/node.c), even if its election timeout is
@@ -84,6 +85,7 @@ static void on_transport_closed(void *arg)
 static void stop_now(struct cluster *c)
 {
     set_lifecycle(c, LIFECYCLE_STOPPING);
+    archiver_stop(c);
     reads_cancel(c);
     snapshot_abandon(c);
     snapshot_receive_abort(c);

@@ -9,6 +9,7 @@
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
 /* Advances a pending shutdown after the work loop has run. */
@@ -81,6 +82,7 @@ int submodules_open(struct cluster *c)
 /* Frees the private state of every submodule, even after submodules_open() has failed. */
 void submodules_close(struct cluster *c)
 {
+    archiver_close(c);
     driver_state_close(c);
     log_state_close(c);
     reads_state_close(c);

@@ -19,6 +19,7 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/members/members.h"
 #include "cluster/reads/reads.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
 /* Calls the owner's role callback if the role, term or leader has changed since the last call. */
@@ -73,6 +74,7 @@ void work_loop_run(struct cluster *c)
         propose_run(c);
         feature_raise_run(c);
         reads_run(c);
+        archiver_run(c);
         snapshot_run(c);
     }
     disk_run(c);

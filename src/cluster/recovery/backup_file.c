@@ -1,5 +1,6 @@
 /* Writes a backup to backups/NAME in this node's data directory. `backup` uses this over RESP and
- * from scripts, whereas the command line and the console write on their own machine.
+ * from scripts, whereas the command line and the console write on their own machine. The archiver
+ * uses it for its own folder.
  *
  * A background thread writes the pieces from backup_stream.c to NAME.part, syncs it, renames it and
  * syncs the directory. After an error, the partial file is removed. An existing file is never
@@ -18,13 +19,15 @@
 #include "cluster/recovery/backup_stream.h"
 
 #define FILE_NAME_BYTES_MAX 200
+#define PATH_BYTES          4096
 
 struct backup_file {
     struct cluster *c;
     struct cluster_backup *b;
     cluster_backup_file_cb cb;
+    cluster_backup_name_cb name; /* Names the file at the first piece, or is NULL. */
     void *arg;
-    char *dir, *path, *part;
+    char dir[PATH_BYTES], path[PATH_BYTES + 256], part[PATH_BYTES + 264];
     struct env_job job;
     struct env_file *file;
     struct buf piece;
@@ -48,9 +51,6 @@ static void end_backup(struct backup_file *f, int status, const struct error *e)
         cluster_backup_free(f->b);
     }
     buf_free(&f->piece);
-    mem_free(f->dir);
-    mem_free(f->path);
-    mem_free(f->part);
     mem_free(f);
 }
 
@@ -108,7 +108,7 @@ static void remove_oldest(const struct backup_file *f)
 {
     struct env *env = f->c->env;
     struct error e;
-    char path[4096];
+    char path[sizeof f->path];
     for (bool more = f->keep > 0; more;) {
         struct siblings s = { .name = strrchr(f->path, '/') + 1 };
         error_clear(&e);
@@ -196,6 +196,12 @@ static void start_job(struct backup_file *f)
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
+static void set_name(struct backup_file *f, struct span name)
+{
+    (void)snprintf(f->path, sizeof f->path, "%s/%.*s", f->dir, SPAN_ARG(name));
+    (void)snprintf(f->part, sizeof f->part, "%s.part", f->path);
+}
+
 /* Receives the next piece of the backup stream, takes ownership of its bytes and starts the
  * background job that writes them. After an error, that job removes the partial file. */
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last)
@@ -209,6 +215,11 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
             end_backup(f, status, &f->error);
             return;
         }
+    }
+    if (f->name != NULL && f->at == 0) {
+        char name[FILE_NAME_BYTES_MAX];
+        f->name(f->arg, cluster_backup_head(f->b), name);
+        set_name(f, span_of(name));
     }
     buf_free(&f->piece);
     f->piece = *b;
@@ -227,6 +238,25 @@ static bool name_ok(struct span name)
     return ok && !(name.len > 5 && memcmp(name.data + name.len - 5, ".part", 5) == 0);
 }
 
+static struct backup_file *backup_file_new(struct cluster *c, const char *dir,
+                                           cluster_backup_file_cb cb, void *arg)
+{
+    struct backup_file *f = mem_must_alloc(sizeof *f);
+    *f = (struct backup_file){ .c = c, .cb = cb, .arg = arg };
+    (void)snprintf(f->dir, sizeof f->dir, "%s", dir);
+    return f;
+}
+
+static void start_backup(struct backup_file *f, bool local)
+{
+    f->b = cluster_backup_new(f->c, local);
+    if (f->b == NULL) {
+        end_backup(f, error_set(&f->error, ERR_NOMEM, "out of memory"), &f->error);
+        return;
+    }
+    cluster_backup_next(f->b, on_piece, f);
+}
+
 /* Starts writing a backup to a file in backups/ in the data directory. `cb` receives the result,
  * and is called immediately if `name` is invalid. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
@@ -242,20 +272,18 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
         cb(arg, e.code, &e, NULL, "", 0);
         return;
     }
-    size_t path_cap = strlen(c->o.dir) + name.len + 32;
-    struct backup_file *f = mem_must_alloc(sizeof *f);
-    *f = (struct backup_file){ .c = c, .cb = cb, .arg = arg, .keep = keep };
-    f->dir = mem_must_alloc(path_cap);
-    f->path = mem_must_alloc(path_cap);
-    f->part = mem_must_alloc(path_cap);
-    (void)snprintf(f->dir, path_cap, "%s/backups", c->o.dir);
-    (void)snprintf(f->path, path_cap, "%s/%.*s", f->dir, (int)name.len, name.data);
-    (void)snprintf(f->part, path_cap, "%s.part", f->path);
-    f->b = cluster_backup_new(c, local);
-    if (f->b == NULL) {
-        (void)error_set(&e, ERR_NOMEM, "out of memory");
-        end_backup(f, e.code, &e);
-        return;
-    }
-    cluster_backup_next(f->b, on_piece, f);
+    char dir[PATH_BYTES];
+    (void)snprintf(dir, sizeof dir, "%s/backups", c->o.dir);
+    struct backup_file *f = backup_file_new(c, dir, cb, arg);
+    f->keep = keep;
+    set_name(f, name);
+    start_backup(f, local);
+}
+
+void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
+                         cluster_backup_file_cb cb, void *arg)
+{
+    struct backup_file *f = backup_file_new(c, dir, cb, arg);
+    f->name = name;
+    start_backup(f, true);
 }

@@ -29,6 +29,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/core/feature.h"
+#include "cluster/recovery/frame_file.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal_format.h"
 
@@ -52,6 +53,8 @@ struct cluster_backup {
     struct buf meta, raw, out;
     struct backup_head head;
     struct snapshot_trailer written;
+    struct frame_file encrypted;
+    uint8_t salt[FRAME_FILE_SALT_BYTES];
     uint64_t bytes;
     bool last;
     int status;
@@ -64,6 +67,7 @@ static void backup_destroy(struct cluster_backup *b)
     buf_free(&b->meta);
     buf_free(&b->raw);
     buf_free(&b->out);
+    frame_file_close(&b->encrypted);
     mem_free(b);
 }
 
@@ -137,6 +141,22 @@ static void put_backup_header(struct cluster_backup *b)
     buf_put(&b->out, head, sizeof head);
 }
 
+/* Replaces the piece in b->out with its encrypted form. */
+static int encrypt_piece(struct cluster_backup *b, bool first)
+{
+    struct buf plain = b->out;
+    buf_init(&b->out);
+    int rc = first ? frame_file_create(&b->encrypted, FRAME_FILE_BACKUP, b->c->o.backup_keys,
+                                       b->salt, &b->out, &b->error)
+                   : 0;
+    rc = rc != 0 ? rc : frame_file_put(&b->encrypted, buf_span(&plain), &b->out, &b->error);
+    if (rc == 0 && b->last) {
+        rc = frame_file_put(&b->encrypted, SPAN_EMPTY, &b->out, &b->error);
+    }
+    buf_free(&plain);
+    return rc;
+}
+
 /* Reads the next part of the snapshot file, and encodes it into b->out in the backup format. */
 static void run_job(struct env_job *job)
 {
@@ -171,6 +191,8 @@ static void run_job(struct env_job *job)
     b->raw.len = 0;
     if (b->out.failed) {
         b->status = error_set(&b->error, ERR_NOMEM, "out of memory");
+    } else if (has_backup_key(b->c->o.backup_keys)) {
+        b->status = encrypt_piece(b, first);
     }
 }
 
@@ -250,6 +272,9 @@ static void read_newest(struct cluster_backup *b)
     b->head.version = c->o.version;
     b->head.feature_level = cluster_feature_level(c);
     (void)snprintf(b->head.address, sizeof b->head.address, "%s", c->o.address);
+    if (has_backup_key(c->o.backup_keys)) {
+        c->env->ops->random(c->env, b->salt, sizeof b->salt);
+    }
     read_piece(b);
 }
 

@@ -15,6 +15,8 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/recovery/first_snapshot.h"
+#include "cluster/recovery/frame_file.h"
+#include "store/jobs.h"
 
 struct restore {
     struct env *env;
@@ -70,20 +72,46 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-/* Loads and verifies a backup file. The caller must free *store, even after an error. */
-static int load_backup(struct env *env, const char *file, struct restore_result *result,
-                       struct store **store, struct error *e)
+/* If `file` is encrypted, reads it into `plain` and decrypts it there, or only verifies it if
+ * `keys` is NULL. Leaves `plain` without data otherwise. */
+static int decrypt_backup(struct env *env, const char *file, const char *const *keys,
+                          struct buf *plain, struct error *e)
+{
+    int rc = read_whole_file(env, file, FRAME_FILE_HEADER_BYTES, plain, e);
+    bool encrypted = rc == 0 && frame_file_detect(plain->data, plain->len);
+    buf_free(plain);
+    if (!encrypted) {
+        return rc;
+    }
+    rc = read_whole_file(env, file, SIZE_MAX, plain, e);
+    rc = rc != 0 ? rc : frame_file_decrypt_backup(plain, keys, e);
+    if (rc == ERR_BADARG) {
+        error_prefix(e, "%s", file);
+    }
+    return rc;
+}
+
+int restore_load(struct env *env, const char *file, const char *const *keys,
+                 struct restore_result *result, struct store **store, struct error *e)
 {
     struct backup_reader *r = NULL;
+    struct buf plain = BUF_INIT;
     memset(result, 0, sizeof *result);
-    int rc = backup_open(env, file, &r, &result->head, e);
-    rc = rc != 0 ? rc : load_store(r, store, e);
+    int rc = decrypt_backup(env, file, keys, &plain, e);
+    const struct span contents = buf_span(&plain);
+    result->encrypted = plain.data != NULL;
+    bool readable = !result->encrypted || keys != NULL;
+    if (rc == 0 && readable) {
+        rc = backup_open(env, file, result->encrypted ? &contents : NULL, &r, &result->head, e);
+        rc = rc != 0 ? rc : load_store(r, store, e);
+    }
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
     }
-    rc = rc != 0 ? rc : check_backup(file, *store, result, e);
+    rc = rc != 0 || !readable ? rc : check_backup(file, *store, result, e);
     backup_close(r);
+    buf_free(&plain);
     return rc;
 }
 
@@ -91,7 +119,7 @@ int restore_verify(struct env *env, const char *file, struct restore_result *res
                    struct error *e)
 {
     struct store *store = NULL;
-    int rc = load_backup(env, file, result, &store, e);
+    int rc = restore_load(env, file, NULL, result, &store, e);
     store_free(store);
     return rc;
 }
@@ -122,6 +150,27 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     return ERR_CONFLICT;
 }
 
+/* Pauses all job queues, because the old cluster may already have run the restored jobs. */
+static int pause_jobs(struct store *store, struct restore_result *result, struct error *e)
+{
+    const struct effect pause = { .kind = EFFECT_JOB,
+                                  .code = JOB_PAUSE,
+                                  .id = SPAN_EMPTY,
+                                  .id2 = SPAN_EMPTY,
+                                  .id3 = SPAN_EMPTY };
+    if (store_feature_level(store) < LEVEL_ORDERS_AND_PLUGINS) {
+        return 0; /* The state has no jobs. */
+    }
+    store_group_begin(store, store_time_ms(store), result->head.index + 1);
+    store_tx_begin(store);
+    int rc = store_do(store, &pause, e);
+    store_tx_end(store);
+    store_group_seal(store);
+    store_group_commit(store);
+    result->jobs_paused = rc == 0;
+    return rc;
+}
+
 /* Writes the snapshot, the term and the identity into the new directory. The cluster ID is written
  * last, because it marks the directory as a member's. */
 static int fill_directory(struct restore *restore, struct store *store, const char *address,
@@ -129,8 +178,12 @@ static int fill_directory(struct restore *restore, struct store *store, const ch
                           struct error *e)
 {
     const struct backup_head *h = &result->head;
-    const struct first_snapshot first = { store, h->index, h->term, id->node_id, address };
-    int rc = first_snapshot_write(restore->env, restore->journal, &first, &result->first_index, e);
+    uint64_t last = result->last_index > h->index ? result->last_index : h->index;
+    const struct first_snapshot first = { store, last + 1, h->term, id->node_id, address };
+    int rc = pause_jobs(store, result, e);
+    rc = rc != 0 ? rc
+                 : first_snapshot_write(restore->env, restore->journal, &first,
+                                        &result->first_index, e);
     rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, h->term, id->node_id, e);
     while (id->cluster_id == 0 || id->cluster_id == h->cluster_id) {
         restore->env->ops->random(restore->env, &id->cluster_id, sizeof id->cluster_id);
@@ -210,29 +263,33 @@ static int create_temp_journal(struct restore *restore, struct journal_recovery 
     return rc;
 }
 
-/* Verifies the backup `file` and builds a new data directory from it in DIR.restoring. If *out is
- * set, the caller must wait for `closed`, and then call restore_finish() or restore_abandon(). */
-int restore_write(struct env *env, const char *file, const char *dir, const char *address,
+int restore_check_directory(struct env *env, const char *dir, struct error *e)
+{
+    struct restore *restore = restore_new(env, dir);
+    int rc = check_empty(env, restore->dir, e);
+    rc = rc != 0 ? rc : check_empty(env, restore->temp_dir, e);
+    restore_free(restore);
+    return rc;
+}
+
+/* Builds a new data directory from `store` in DIR.restoring. If *out is set, the caller must wait
+ * for `closed`, and then call restore_finish() or restore_abandon(). */
+int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e)
 {
     struct restore *restore = restore_new(env, dir);
     struct journal_recovery rec;
-    struct store *store = NULL;
     *out = NULL;
-    int rc = check_empty(env, restore->dir, e);
-    rc = rc != 0 ? rc : check_empty(env, restore->temp_dir, e);
-    rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* Invariant RS1. */
+    int rc = restore_check_directory(env, dir, e);
     rc = rc != 0 ? rc : create_temp_journal(restore, &rec, e);
     if (rc != 0) {
-        store_free(store);
         restore_free(restore);
         return rc;
     }
     struct journal_identity id = rec.identity;
     journal_release_recovery(restore->journal, &rec);
     rc = fill_directory(restore, store, address, &id, result, e);
-    store_free(store);
     restore->closed = closed;
     restore->arg = arg;
     *out = restore;

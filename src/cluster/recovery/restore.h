@@ -14,22 +14,31 @@ struct restore_result {
     struct backup_head head;  /* The backup file's header. */
     struct store_stats stats; /* Counts of the objects in the backup. */
     uint64_t cluster_id, node_id;
+    uint64_t last_index; /* The highest log index that the archive shows to have been used, or 0. */
+    bool encrypted, jobs_paused;
     uint64_t first_index; /* The log index of the restored state in the new cluster. */
 };
 
 struct restore; /* A restore that is waiting for its journal to close. */
 
-/* Performs all steps of a restore except the final rename. The call blocks. If *out is set, the
- * caller must run the event loop until `closed` is called. The caller must then call
- * restore_finish() if this function returned 0, or restore_abandon() otherwise. */
-int restore_write(struct env *env, const char *file, const char *dir, const char *address,
+/* Loads and verifies a backup file. The caller must free *store, even after an error. If the file
+ * is encrypted and `keys` is NULL, only its checksums are verified, and *store is not set. */
+int restore_load(struct env *env, const char *file, const char *const *keys,
+                 struct restore_result *result, struct store **store, struct error *e);
+/* Returns ERR_CONFLICT unless `dir` is empty or absent. */
+int restore_check_directory(struct env *env, const char *dir, struct error *e);
+/* Pauses the jobs in `store`, which restore_load() has described in `result`, and writes the new
+ * directory except for the final rename. The call blocks. If *out is set, the caller must run the
+ * event loop until `closed` is called. The caller must then call restore_finish() if this function
+ * returned 0, or restore_abandon() otherwise. */
+int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);
 int restore_finish(struct restore *restore, struct error *e);
 /* Removes the partially restored directory and frees `restore`. */
 void restore_abandon(struct restore *restore);
 
-/* Loads and verifies a backup file without writing anything. */
+/* Verifies a backup file as far as that is possible without a key. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,
                    struct error *e);
 

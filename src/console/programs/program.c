@@ -131,8 +131,11 @@ static const struct usage {
                 "editors, or run its specs\n" },
     { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
               "a seating plan\n" },
-    { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   create a new "
-                 "cluster from a backup\n" },
+    { "restore",
+      "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--dry-run]   create a new "
+      "cluster from a backup\n"
+      "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] ...   restore to a point in "
+      "time\n" },
     { "recover", "usher recover DATADIR [OTHER-DATADIR...] [--yes]   recover after losing a "
                  "majority of nodes\n" },
     { "check",

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "cluster/recovery/archiver.h"
 #include "cluster/recovery/backup_stream.h"
 #include "sandbox/lua_json.h"
 #include "script/library/library.h"
@@ -110,5 +111,23 @@ int node_snapshot(lua_State *L)
 int node_snapshot_bytes(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)cluster_snapshot_bytes(script_cluster(L)));
+    return 1;
+}
+
+/* Implements node.archive(): returns the state of the log archive, or nothing if there is none. */
+int node_archive(lua_State *L)
+{
+    struct archive_status s;
+    cluster_archive_status(script_cluster(L), &s);
+    if (s.folder == NULL) {
+        return 0;
+    }
+    lua_newtable(L);
+    script_set_string(L, "folder", s.folder);
+    script_set_integer(L, "index", s.index);
+    script_set_integer(L, "lag_ms", s.lag_ms);
+    if (s.error[0] != '\0') {
+        script_set_string(L, "error", s.error);
+    }
     return 1;
 }

@@ -291,6 +291,7 @@ int script_push_node(lua_State *L)
         { "kill", node_kill },
         { "snapshot", node_snapshot },
         { "snapshot_bytes", node_snapshot_bytes },
+        { "archive", node_archive },
         { "backup", node_backup },
         { "transfer", node_transfer },
         { "read", node_read },

@@ -42,6 +42,14 @@ object("Status", "The status of one node.", {
     { "orders_to_migrate?", "integer", "The number of orders that are still stored in the format of an older version. "
         .. "The leader converts them once the feature level is 3." },
     { "uptime_ms", "integer", "The time since the node started." },
+    { "archive?", "ArchiveStatus", "The node's log archive, if its profile has one." },
+})
+
+object("ArchiveStatus", "The state of a node's log archive.", {
+    { "folder", "string", "The folder to which this node writes." },
+    { "index", "integer", "The index of the newest log entry that is durable in the archive, or 0." },
+    { "lag_ms", "integer", "How long the archive has lacked an entry that the node has applied, or 0." },
+    { "error?", "string", "Why archiving fails." },
 })
 
 object("ActivePolicy", "The policy that a node uses.", {

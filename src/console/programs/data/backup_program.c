@@ -47,7 +47,9 @@ bool backup_is_local(size_t argc, const struct span *argv)
         return false;
     }
     for (size_t i = 1; i < argc; i++) {
-        if (span_is(argv[i], "--request")) {
+        size_t len = strlen("--request=");
+        if (span_is(argv[i], "--request") ||
+            (argv[i].len >= len && memcmp(argv[i].data, "--request=", len) == 0)) {
             return false; /* With a request ID, the node itself writes the file. */
         }
     }

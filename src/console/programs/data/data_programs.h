@@ -25,9 +25,17 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e);
 
-/* Runs `usher restore FILE`, which turns `dir` into the data directory of the first node of a new
+struct restore_options {
+    const char *format, *dir, *address;
+    const char *file;        /* The backup, or NULL to use one from the archive. */
+    const char *until;       /* The value of --until, or NULL to restore only `file`. */
+    const char *archive;     /* The archive's directory. It must be set if `until` is. */
+    const char *const *keys; /* The profile's `backup_key`, as a NULL-terminated list. */
+    bool dry_run;
+};
+/* Runs `usher restore`, which turns `dir` into the data directory of the first node of a new
  * cluster. Returns the exit status. */
-int restore_main(const char *format, const char *file, const char *dir, const char *address);
+int restore_main(const struct restore_options *options);
 
 struct recover_options {
     const char *const *dirs;     /* NULL-terminated data directories; the first is recovered. */

@@ -1,5 +1,5 @@
-/* Implements `usher restore FILE --data DIR`, which creates the first node of a new cluster from a
- * backup.
+/* Implements `usher restore`, which creates the first node of a new cluster from a backup or from a
+ * point in the log archive.
  *
  * It prints what the backup contained, the new cluster's ID and the next steps. The exit status is
  * 0 on success, 1 if it failed without changing anything, and 2 for a usage error. */
@@ -7,10 +7,14 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "cluster/recovery/restore.h"
+#include "base/text.h"
+#include "base/text_time.h"
+#include "cluster/recovery/archive_restore.h"
 #include "console/console.h"
 #include "console/programs/data/data_programs.h"
+#include "console/programs/data/restore_later.h"
 #include "console/programs/offline.h"
+#include "console/programs/program.h"
 #include "console/terminal/render.h"
 
 static void put_hex(struct buf *b, const char *key, uint64_t v)
@@ -22,18 +26,20 @@ static void put_hex(struct buf *b, const char *key, uint64_t v)
 
 /* Writes the JSON summary of a restore: the new node and cluster IDs, the cluster that the backup
  * came from, and the numbers of charts, events, orders and so on. */
-static void put_result(struct buf *b, const char *dir, const char *address,
+static void put_result(struct buf *b, const struct restore_options *o,
                        const struct restore_result *r)
 {
-    buf_put_str(b, "{");
-    json_field_string(b, "data", span_of(dir));
-    json_field_string(b, "address", span_of(address));
-    put_hex(b, "cluster", r->cluster_id);
-    put_hex(b, "node", r->node_id);
+    if (!o->dry_run) {
+        json_field_string(b, "data", span_of(o->dir));
+        json_field_string(b, "address", span_of(o->address));
+        put_hex(b, "cluster", r->cluster_id);
+        put_hex(b, "node", r->node_id);
+        json_field_int(b, "first_index", (int64_t)r->first_index);
+        json_field_bool(b, "jobs_paused", r->jobs_paused);
+    }
     put_hex(b, "from_cluster", r->head.cluster_id);
     json_field_string(b, "from_node", span_of(r->head.address));
     json_field_int(b, "index", (int64_t)r->head.index);
-    json_field_int(b, "first_index", (int64_t)r->first_index);
     json_field_int(b, "time", (int64_t)r->head.time_ms);
     put_hex(b, "digest", r->head.digest);
     json_field_int(b, "charts", (int64_t)r->stats.charts);
@@ -43,17 +49,72 @@ static void put_result(struct buf *b, const char *dir, const char *address,
     json_field_int(b, "orders_ended", (int64_t)r->stats.orders_ended);
     json_field_int(b, "kv", (int64_t)r->stats.kv);
     json_field_int(b, "results", (int64_t)r->stats.results);
-    buf_put_str(b, "}");
 }
 
-/* Creates the data directory `dir` from a backup file, and waits until that has finished. */
-static int restore_directory(struct offline *o, const char *file, const char *dir,
-                             const char *address, struct restore_result *result, struct error *e)
+/* Parses the value of --until. A time must have an offset, because reading a local time as UTC
+ * would restore the wrong moment without any sign of it. */
+static bool parse_point(struct span text, struct restore_point *out)
+{
+    struct written_date date;
+    int64_t n;
+    *out = (struct restore_point){ UINT64_MAX, UINT64_MAX };
+    if (text_int64(text, &n)) {
+        out->index = (uint64_t)n;
+        return n > 0;
+    }
+    if (text_date_parse(text, &date) && date.has_offset && text_date_ms(text, &n)) {
+        out->time_ms = (uint64_t)n;
+        return true;
+    }
+    return span_is(text, "end");
+}
+
+/* Appends what the archive has beyond the restored state. The restore does not depend on that part
+ * of the archive, so a problem there is only reported as `incomplete`. */
+static void put_later(struct buf *json, struct archive *archive, const char *file,
+                      struct restore_result *result, const struct store *restored)
+{
+    struct restore_result end;
+    struct store *newest = NULL;
+    struct error e = { 0 };
+    if (archive_load_newest(archive, file, &result->head, &end, &newest, &e) != 0) {
+        json_field_string(json, "incomplete", span_of(e.message));
+    }
+    if (newest != NULL && end.head.index >= result->head.index) {
+        json_field_int(json, "archive_index", (int64_t)end.head.index);
+        restore_put_later(json, restored, result->head.index, newest);
+        result->last_index =
+            end.head.index > result->last_index ? end.head.index : result->last_index;
+    }
+    store_free(newest);
+}
+
+/* Loads the state to restore. With --until, it appends the lists of later changes to `json`. */
+static int load_state(struct env *env, const struct restore_options *o, struct restore_point until,
+                      struct restore_result *result, struct store **store, struct buf *json,
+                      struct error *e)
+{
+    struct archive *archive = NULL;
+    if (o->until == NULL) {
+        return restore_load(env, o->file, o->keys, result, store, e);
+    }
+    int rc = archive_open(env, o->archive, o->keys, &archive, e);
+    rc = rc != 0 ? rc : archive_load(archive, o->file, until, result, store, e);
+    if (rc == 0) {
+        put_later(json, archive, o->file, result, *store);
+    }
+    archive_free(archive);
+    return rc;
+}
+
+/* Creates the data directory from `store`, and waits until that has finished. */
+static int write_directory(struct offline *loop, const struct restore_options *o,
+                           struct store *store, struct restore_result *result, struct error *e)
 {
     struct restore *x = NULL;
-    int rc = restore_write(o->env, file, dir, address, result, &x, offline_done, o, e);
+    int rc = restore_write(loop->env, store, o->dir, o->address, result, &x, offline_done, loop, e);
     if (x != NULL) {
-        offline_run(o);
+        offline_run(loop);
         if (rc == 0) {
             rc = restore_finish(x, e);
         } else {
@@ -63,34 +124,72 @@ static int restore_directory(struct offline *o, const char *file, const char *di
     return rc;
 }
 
-int restore_main(const char *format, const char *file, const char *dir, const char *address)
+/* Performs the restore, and appends its result to `json` as an object. */
+static int run_restore(const struct restore_options *o, struct restore_point until,
+                       struct restore_result *result, struct buf *json, struct error *e)
 {
-    struct offline o;
+    struct offline loop;
+    struct store *store = NULL;
+    int rc = offline_open(&loop, e);
+    if (rc != 0) {
+        return rc;
+    }
+    buf_put_str(json, "{");
+    rc = o->dry_run ? 0 : restore_check_directory(loop.env, o->dir, e);
+    rc = rc != 0 ? rc : load_state(loop.env, o, until, result, &store, json, e);
+    rc = rc != 0 || o->dry_run ? rc : write_directory(&loop, o, store, result, e);
+    if (rc == 0) {
+        put_result(json, o, result);
+        buf_put_str(json, "}");
+    }
+    store_free(store);
+    offline_close(&loop);
+    return rc;
+}
+
+static void print_next_steps(const struct restore_options *o, const struct restore_result *result)
+{
+    if (o->dry_run) {
+        (void)fputs("This state can be restored. Nothing was written.\n", stderr);
+        return;
+    }
+    (void)fprintf(stderr,
+                  "This is a new cluster of one node. Start %s, then add the others with "
+                  "`usher add-node ADDR --at %s`, each with an empty data directory.\n",
+                  o->address, o->address);
+    if (result->jobs_paused) {
+        (void)fputs("Jobs are paused, so no mail or refund is sent. Review them with `usher jobs`, "
+                    "then run `usher jobs resume`.\n",
+                    stderr);
+    }
+}
+
+int restore_main(const struct restore_options *o)
+{
+    struct restore_point until = { 0 };
     struct restore_result result;
     struct render *render;
+    struct buf json = BUF_INIT;
     struct error e = { 0 };
-    if (render_new(format, stdout, &render, &e) != 0) {
+    if (o->until != NULL && !parse_point(span_of(o->until), &until)) {
+        return usage_error("restore",
+                           "--until takes a log index, `end`, or a time with an offset such as "
+                           "2026-05-04T14:30+02:00, not ",
+                           o->until);
+    }
+    if (render_new(o->format, stdout, &render, &e) != 0) {
         render_error(&e, SPAN_EMPTY);
         return EXIT_USAGE;
     }
-    int rc = offline_open(&o, &e);
-    if (rc == 0) {
-        rc = restore_directory(&o, file, dir, address, &result, &e);
-        offline_close(&o);
-    }
+    int rc = run_restore(o, until, &result, &json, &e);
     if (rc != 0) {
         render_error(&e, SPAN_EMPTY);
     } else {
-        struct buf json = BUF_INIT;
-        put_result(&json, dir, address, &result);
         render_print(render, buf_span(&json), SPAN_EMPTY);
-        buf_free(&json);
         (void)fflush(stdout);
-        (void)fprintf(stderr,
-                      "This is a new cluster of one node. Start %s, then add the others with "
-                      "`usher add-node ADDR --at %s`, each with an empty data directory.\n",
-                      address, address);
+        print_next_steps(o, &result);
     }
+    buf_free(&json);
     render_free(render);
     return rc != 0 ? EXIT_FAILED : EXIT_DONE;
 }

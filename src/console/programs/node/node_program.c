@@ -193,8 +193,11 @@ int restore_program(const struct program_options *o)
     struct config config;
     size_t id;
     char dir[4096];
-    if (o->argc != 1 || o->argv[0][0] == '-') {
-        return usage_error("restore", "restore takes one FILE", "");
+    if (o->argc > 1 || (o->argc == 1 ? o->argv[0][0] == '-' : o->until == NULL)) {
+        return usage_error("restore", "restore takes one FILE, --until, or both", "");
+    }
+    if (o->archive != NULL && o->until == NULL) {
+        return usage_error("restore", "--archive needs --until", "");
     }
     int status;
     if (!find_node(o, 0, &config, &id, &status)) {
@@ -202,10 +205,23 @@ int restore_program(const struct program_options *o)
     }
     const char *address = config.nodes[id];
     int n = format_data_dir(o, &config, address, dir, sizeof dir);
+    const struct restore_options options = {
+        .format = o->format,
+        .dir = dir,
+        .address = address,
+        .file = o->argc == 1 ? o->argv[0] : NULL,
+        .until = o->until,
+        .archive = o->archive != NULL ? o->archive : config.archive.dir,
+        .keys = (const char *const *)config.backup_keys,
+        .dry_run = o->dry_run,
+    };
     if (n < 0 || (size_t)n >= sizeof dir) {
         status = usage_error("restore", "the data directory's path is too long", "");
+    } else if (o->until != NULL && options.archive == NULL) {
+        status =
+            usage_error("restore", "--until needs --archive DIR, or `archive` in the profile", "");
     } else {
-        status = restore_main(o->format, o->argv[0], dir, address);
+        status = restore_main(&options);
     }
     config_free(&config);
     return status;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/json.h"
+#include "cluster/recovery/archiver.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/metrics.h"
 #include "net/resp/resp.h"
@@ -152,6 +153,17 @@ static void put_members(struct buf *b, const struct cluster_status *st)
     }
 }
 
+static void put_archive(struct buf *b, const struct cluster *c)
+{
+    struct archive_status s;
+    cluster_archive_status(c, &s);
+    if (s.folder != NULL) {
+        put_one(b, "usher_archive_lag_seconds", "gauge",
+                "How long the log archive has lacked an applied entry. Absent without an archive.",
+                (double)s.lag_ms / 1000);
+    }
+}
+
 /* Appends the metrics for this node's Raft state, disk, file descriptors and view of the
  * members. */
 static void put_cluster(struct buf *b, struct cluster *c)
@@ -187,6 +199,7 @@ static void put_cluster(struct buf *b, struct cluster *c)
                 (double)cluster_backup_ms(c) / 1000);
     }
     put_members(b, &st);
+    put_archive(b, c);
 }
 
 /* Appends the resident memory metric, if /proc provides it. */

@@ -121,7 +121,8 @@ void backup_put_trailer(struct buf *out, const struct backup_head *h,
 
 struct backup_reader {
     struct env *env;
-    struct env_file *file;
+    struct env_file *file; /* NULL if the backup is in `memory`. */
+    struct span memory;
     char *path;
     struct snapshot_header frame;
     struct snapshot_trailer seen, trailer;
@@ -152,11 +153,23 @@ static int fail_damaged(const struct backup_reader *r, uint64_t at, const char *
     return ERR_CORRUPT;
 }
 
+static int read_at(struct backup_reader *r, uint64_t at, void *out, size_t len, size_t *got,
+                   struct error *e)
+{
+    if (r->file != NULL) {
+        return r->env->ops->file_read(r->file, at, out, len, got, e);
+    }
+    at = at < r->memory.len ? at : r->memory.len;
+    *got = len < r->memory.len - at ? len : r->memory.len - at;
+    memcpy(out, r->memory.data + at, *got);
+    return 0;
+}
+
 /* Reads `len` bytes at offset `at`. A short read means that the backup is truncated. */
 static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t len, struct error *e)
 {
     size_t got = 0;
-    int rc = r->env->ops->file_read(r->file, at, out, len, &got, e);
+    int rc = read_at(r, at, out, len, &got, e);
     return rc == 0 && got != len ? fail_damaged(r, at + got, "the file is truncated", e) : rc;
 }
 
@@ -167,7 +180,7 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
 {
     uint8_t bytes[BACKUP_HEADER_BYTES] = { 0 };
     size_t got = 0;
-    int rc = r->env->ops->file_read(r->file, 0, bytes, sizeof bytes, &got, e);
+    int rc = read_at(r, 0, bytes, sizeof bytes, &got, e);
     if (rc != 0) {
         return rc;
     }
@@ -207,8 +220,8 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
 }
 
 /* Opens a backup file for reading, validates its header and trailer, and fills `head`. */
-int backup_open(struct env *env, const char *path, struct backup_reader **out,
-                struct backup_head *head, struct error *e)
+int backup_open(struct env *env, const char *path, const struct span *contents,
+                struct backup_reader **out, struct backup_head *head, struct error *e)
 {
     struct backup_reader *r = mem_zalloc(sizeof *r);
     uint64_t size = 0;
@@ -218,14 +231,14 @@ int backup_open(struct env *env, const char *path, struct backup_reader **out,
     r->env = env;
     r->path = mem_strndup(path, strlen(path));
     r->block = mem_alloc(SNAPSHOT_BLOCK_MAX);
-    int rc = r->path == NULL || r->block == NULL
-                 ? error_set(e, ERR_NOMEM, "out of memory")
-                 : env->ops->file_open(env, path, ENV_READ, &r->file, e);
-    if (rc != 0) {
-        r->file = NULL;
-    }
-    if (rc == 0) {
-        rc = env->ops->file_size(r->file, &size, e);
+    int rc = r->path == NULL || r->block == NULL ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+    if (rc == 0 && contents != NULL) {
+        r->memory = *contents;
+        size = contents->len;
+    } else if (rc == 0) {
+        rc = env->ops->file_open(env, path, ENV_READ, &r->file, e);
+        r->file = rc == 0 ? r->file : NULL;
+        rc = rc != 0 ? rc : env->ops->file_size(r->file, &size, e);
     }
     if (rc == 0) {
         rc = read_header_and_trailer(r, size, head, e);

@@ -35,8 +35,9 @@ void backup_put_trailer(struct buf *out, const struct backup_head *h,
 
 /* Reads a backup file. These calls block. Errors name the file and the offset. */
 struct backup_reader;
-int backup_open(struct env *env, const char *path, struct backup_reader **out,
-                struct backup_head *head, struct error *e);
+/* If `contents` is not NULL, it is read instead of the file, and must outlive the reader. */
+int backup_open(struct env *env, const char *path, const struct span *contents,
+                struct backup_reader **out, struct backup_head *head, struct error *e);
 /* Reads the next part of the payload. Sets *got to 0 at the end, once the whole file has been
  * verified. */
 int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, struct error *e);

@@ -1,0 +1,302 @@
+--- Tests the log archive, encrypted backups, and restoring to a point in time.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local json = require "cjson"
+local uv = require "luv"
+
+local KEY, OTHER_KEY = ("k"):rep(32), ("o"):rep(32)
+local HALL = '[{"row":"A","seats":600},{"row":"B","seats":600}]'
+
+local requests = 0
+
+--- Runs a command until it succeeds. Its request ID makes that safe during an election.
+local function write(c, ...)
+    requests = requests + 1
+    local words = { ... }
+    table.move({ "--request", "r" .. requests }, 1, 2, #words + 1, words)
+    return process.wait_for(words[1] .. " succeeds", 30, function() return c:json(1, table.unpack(words)) end)
+end
+
+--- Sends many commands on one connection, and returns their replies. A command that fails is repeated on its own.
+local function write_all(c, commands)
+    local client, replies = assert(c:connect(1, 60)), {}
+    requests = requests + 1
+    local batch = requests
+    for i, words in ipairs(commands) do
+        table.move({ "--request", ("b%d-%d"):format(batch, i) }, 1, 2, #words + 1, words)
+    end
+    for first = 1, #commands, 50 do
+        local last = math.min(first + 49, #commands)
+        for i = first, last do client:send(table.unpack(commands[i])) end
+        for i = first, last do
+            local reply = client:receive()
+            replies[i] = reply and json.decode(reply) or process.wait_for(commands[i][1] .. " succeeds", 30,
+                function() return c:json(1, table.unpack(commands[i])) end)
+        end
+    end
+    client:close()
+    return replies
+end
+
+--- Starts a cluster whose archive is in its own directory. `settings` are further keys of the profile.
+local function start(n, settings, keep)
+    local c = cluster.new { n = n, start = false, profile = "SETTINGS" }
+    local dir = assert(uv.fs_realpath(c.dir)) -- Some commands run in another working directory.
+    c.archive, c.template = dir .. "/archive", files.read(c.config):gsub("data = %b\"\"", ("data = %q"):format(dir))
+    files.write(c.dir .. "/policy.lua", "return policy { price = function() return 1500 end }")
+    function c.configure(text)
+        files.write(c.config, (c.template:gsub("SETTINGS", function()
+            return ("policy = %q, archive = { dir = %q, keep = %q }, %s"):format(dir .. "/policy.lua", c.archive,
+                keep or "14d", text or "")
+        end)))
+    end
+    c.configure(settings)
+    for i = 1, n do c:start(i) end
+    c:ready()
+    process.wait_for("the cluster accepts jobs", 30,
+        function() return (c:json(1, "status") or {}).feature_level == 3 end)
+    write(c, "add-event", "1", HALL, "--currency", "EUR")
+    return c
+end
+
+local function wait_archived(c, i, index)
+    process.wait_for("the archive has entry " .. index, 30, function()
+        local status = c:json(i, "status")
+        return status and status.archive.index >= index
+    end)
+end
+
+--- Books a seat, waits until node 1 has archived the booking, and returns the order.
+local function book(c, customer, seat)
+    local order = write(c, "book", "1", customer, seat)
+    wait_archived(c, 1, order.index)
+    return order
+end
+
+--- Returns the sorted paths of node i's archive files that have this extension.
+local function archived(c, i, extension)
+    local folder, paths = c.archive .. "/" .. c.nodes[i].address, {}
+    for name in uv.fs_scandir_next, assert(uv.fs_scandir(folder)) do
+        if name:match "%.(%a+)$" == extension then paths[#paths + 1] = folder .. "/" .. name end
+    end
+    table.sort(paths)
+    return paths
+end
+
+--- Runs `usher restore`. Returns its result, or nil and its error message.
+local function restore(c, ...)
+    local status, out, err = c:run("restore", "--file", c.config, "-w", "json", ...)
+    if status ~= 0 then return nil, err end
+    return json.decode(out)
+end
+
+local function preview(c, point, ...)
+    return restore(c, "--dry-run", "--until", tostring(math.tointeger(point) or point), ...)
+end
+
+local function fails_with(pattern, result, message)
+    assert.is_nil(result)
+    assert.truthy(message:find(pattern), message)
+end
+
+local function stop_and_erase(c)
+    for i = 1, c.n do
+        if c:running(i) then c:stop(i) end
+    end
+    os.execute(("rm -r '%s'/default"):format(c.dir))
+end
+
+local function flip_byte(path, at)
+    local text = files.read(path)
+    files.write(path, text:sub(1, at - 1) .. string.char(text:byte(at) ~ 1) .. text:sub(at + 1))
+end
+
+describe("the restore drill", function()
+    it("admits all 1,000 tickets that were sold between the backup and a mass cancellation", function()
+        local c = start(3, ("backup_key = %q"):format(KEY))
+        finally(function() c:close() end)
+        write(c, "add-event", "2", HALL, "--currency", "EUR")
+        local backup = c.dir .. "/night.usher"
+        process.wait_for("the backup succeeds", 30, function() return c:run("backup", backup) == 0 end)
+
+        local sales, lookups, scans = {}, {}, {}
+        for i = 1, 1000 do sales[i] = { "book", "1", "buyer-" .. i, (i <= 500 and "A" .. i or "B" .. i - 500) } end
+        for i, order in ipairs(write_all(c, sales)) do lookups[i] = { "tickets", order.order } end
+        for i, reply in ipairs(write_all(c, lookups)) do
+            scans[i] = { "scan", reply.tickets[1].code, "--event", "1" }
+        end
+        local job = write(c, "enqueue", "remind", "--at", "2999-01-01")
+
+        local mistake = write(c, "remove-event", "1", "--cancel-orders")
+        write(c, "jobs", "drop", job.id)
+        local late = write(c, "book", "2", "zoe", "A1", "A2")
+        local later_job = write(c, "enqueue", "remind", "--at", "2999-01-01")
+        for i = 1, 3 do wait_archived(c, i, later_job.index) end
+        stop_and_erase(c)
+
+        local result = assert(restore(c, backup, "--until", ("%d"):format(mistake.index - 1)))
+        assert.same({ mistake.index - 1, 1000, true }, { result.index, result.orders_live, result.jobs_paused })
+        assert.equal(1001, #result.later_orders)
+        local cancelled, missing = result.later_orders[1], result.later_orders[1001]
+        assert.same({ "cancelled", "booked", "1" }, { cancelled.status, cancelled.restored, cancelled.event })
+        assert.same({ late.order, "missing", "zoe", "A1 A2" },
+            { missing.order, missing.restored, missing.customer, missing.seats })
+        local refund, payment = result.later_payments[1], result.later_payments[1001]
+        assert.same({ cancelled.order, "refund", 1500 }, { refund.order, refund.kind, refund.amount })
+        assert.same({ late.order, "payment", 3000 }, { payment.order, payment.kind, payment.amount })
+        assert.same({ { job = job.id, queue = "policy/remind" } }, result.finished_jobs)
+
+        c:start(1)
+        c:ready()
+        local admitted = 0
+        for _, reply in ipairs(write_all(c, scans)) do admitted = admitted + reply.admitted end
+        assert.equal(1000, admitted)
+        assert.equal("paused", write(c, "jobs")[1].state)
+        assert(write(c, "enqueue", "remind", "--at", "2999-01-01").id:sub(1, 20) > later_job.id:sub(1, 20))
+        assert.are_not.equal("paused", write(c, "jobs", "resume")[1].state)
+
+        -- The new cluster writes to the same archive, which can still restore the old one.
+        local sale = write(c, "book", "2", "yan", "B1")
+        wait_archived(c, 1, sale.index)
+        assert.equal(result.cluster, assert(preview(c, "end")).from_cluster)
+        assert.equal(result.from_cluster, assert(preview(c, late.index)).from_cluster)
+    end)
+end)
+
+describe("an archive", function()
+    local c
+    after_each(function() c:close() end)
+
+    it("restores to an index or a time, across a crash and a clean stop", function()
+        c = start(1)
+        local first = book(c, "ann", "A1")
+        local second = write(c, "book", "1", "bob", "A2")
+        c:kill(1)
+        c:start(1)
+        book(c, "cy", "A3")
+        local last = write(c, "book", "1", "di", "A4")
+        local digest = c:must(1, "status").digest
+        c:stop(1)
+
+        local all = assert(preview(c, "end"))
+        assert.same({ last.index, digest, 0 }, { all.index, all.digest, #all.later_orders })
+        assert.equal(2, assert(preview(c, second.index)).orders_live)
+        local time = os.date("!%Y-%m-%dT%H:%M:%S", first.booked_at // 1000) .. (".%03dZ"):format(first.booked_at % 1000)
+        local by_time = assert(preview(c, time))
+        assert.same({ 1, 3 }, { by_time.orders_live, #by_time.later_orders })
+
+        fails_with("^NOTFOUND the archive ends at entry", preview(c, last.index + 1))
+        fails_with("^NOTFOUND the archive has no backup", preview(c, "2020-01-01T00:00Z"))
+        fails_with("a time with an offset", preview(c, "2030-01-01 10:00"))
+        fails_with("^CONFLICT .* is not empty", restore(c, "--until", "end"))
+    end)
+
+    it("works as its guide says", function()
+        c = start(1)
+        local kept = book(c, "ann", "A1")
+        write(c, "cancel", kept.order)
+        wait_archived(c, 1, kept.index + 1)
+        local env, count = { USHER_ADDR = c:addresses() }, 0
+        for line in files.read("docs/guides/archive.md"):gmatch "%$ usher ([^\n]+)" do
+            count = count + 1
+            if line:find "^restore .*%-%-id" then stop_and_erase(c) end
+            if line:find "^node" then
+                c:start(1)
+                c:ready()
+            else
+                local command = ("'%s' %s"):format(uv.fs_realpath(cluster.usher),
+                    (line:gsub("1206", ("%d"):format(kept.index))))
+                local status, out, err = process.run({ "/bin/sh", "-c", command }, { cwd = c.dir, env = env })
+                assert.equal(0, status, line .. "\n" .. out .. err)
+            end
+        end
+        assert.is_true(count >= 7)
+        assert.equal("cancelled", json.decode(files.read(c.dir .. "/restore.json")).later_orders[1].status)
+        assert.equal("booked", c:must(1, "order", kept.order).status)
+    end)
+
+    it("ignores a torn last write, but reports damage and missing files", function()
+        c = start(1)
+        local first = book(c, "ann", "A1")
+        book(c, "bob", "A2")
+        c:stop(1)
+        c:start(1)
+        book(c, "cy", "A3")
+        book(c, "di", "A4")
+        c:stop(1)
+        local logs = archived(c, 1, "log")
+        local newest, text = logs[#logs], files.read(logs[#logs])
+
+        files.write(newest, text:sub(1, -10))
+        assert.equal(3, assert(preview(c, "end")).orders_live)
+        flip_byte(newest, 90)
+        files.write(newest, files.read(newest) .. text:sub(-9))
+        fails_with("is damaged at byte", preview(c, "end"))
+        assert.truthy(assert(preview(c, first.index)).incomplete)
+
+        files.write(newest, text)
+        os.remove(logs[#logs - 1])
+        fails_with("^NOTFOUND the archive lacks entry", preview(c, "end"))
+    end)
+
+    it("keeps the node selling while its directory is unusable, and then continues", function()
+        c = start(1)
+        book(c, "ann", "A1")
+        assert(os.rename(c.archive, c.archive .. ".away"))
+        files.write(c.archive, "")
+        local order = write(c, "book", "1", "bob", "A2")
+        process.wait_for("doctor warns", 30, function()
+            for _, row in ipairs(c:must(1, "doctor")) do
+                if row.check == "archive" and row.status == "warn" then return true end
+            end
+        end)
+        os.remove(c.archive)
+        wait_archived(c, 1, order.index)
+        book(c, "cy", "A3")
+        assert.equal(3, assert(preview(c, "end")).orders_live)
+    end)
+
+    it("deletes the files that its retention period no longer needs, and no others", function()
+        c = start(1, nil, "1s")
+        local old = book(c, "ann", "A1")
+        local oldest, foreign = archived(c, 1, "usher")[1], c.archive .. "/" .. c.nodes[1].address .. "/notes.txt"
+        files.write(foreign, "mine")
+        book(c, "bob", "A2")
+        process.wait_for("the first booking has expired", 30, function()
+            return not uv.fs_stat(oldest) and #archived(c, 1, "log") == 0
+        end)
+        book(c, "cy", "A3")
+        c:stop(1)
+        fails_with("^NOTFOUND the archive has no backup", preview(c, old.index))
+        assert.equal(3, assert(preview(c, "end")).orders_live)
+        assert.equal("mine", files.read(foreign))
+    end)
+
+    it("and every backup are encrypted with the first key, and are read with any key", function()
+        c = start(1, ("backup_key = %q"):format(KEY))
+        book(c, "annabelle", "A1")
+        local downloaded = c.dir .. "/copy.usher"
+        assert.equal(0, (c:run("backup", downloaded)))
+        local on_node = c:must(1, "backup", "node.usher").file
+        c:stop(1)
+        for _, path in ipairs { downloaded, on_node, table.unpack(archived(c, 1, "log")) } do
+            assert.is_nil(files.read(path):find("annabelle", 1, true), path)
+        end
+
+        c.configure()
+        fails_with("^BADARG .* has no `backup_key`", restore(c, downloaded, "--dry-run"))
+        c.configure(("backup_key = %q"):format(OTHER_KEY))
+        fails_with("^BADARG .* a different `backup_key`", preview(c, "end"))
+        c.configure('backup_key = "too-short"')
+        fails_with("at least 32 characters", preview(c, "end"))
+
+        c.configure(("backup_key = { %q, %q }"):format(OTHER_KEY, KEY))
+        c:start(1)
+        book(c, "bob", "A2")
+        assert.equal(2, assert(preview(c, "end")).orders_live)
+        assert.equal(1, assert(restore(c, on_node, "--dry-run")).orders_live)
+        flip_byte(downloaded, 200)
+        fails_with("damaged at byte", restore(c, downloaded, "--dry-run"))
+    end)
+end)

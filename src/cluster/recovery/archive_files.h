@@ -1,0 +1,58 @@
+/* The files of a log archive: their names, and the entries in log files (see
+ * docs/internals/storage-formats.md). Functions that take an env block.
+ *
+ * Each node writes a numbered sequence of files into its own folder. A base is an ordinary backup.
+ * A log file holds consecutive committed entries. */
+#ifndef USHER_CLUSTER_ARCHIVE_FILES_H
+#define USHER_CLUSTER_ARCHIVE_FILES_H
+
+#include "cluster/recovery/frame_file.h"
+
+#define ARCHIVE_NAME_BYTES 96
+#define ARCHIVE_PATH_BYTES 4096
+
+struct archive_file {
+    uint64_t number; /* The position in the folder's sequence. */
+    uint64_t cluster_id;
+    uint64_t index;   /* The last entry that a base includes, or the first entry of a log file. */
+    uint64_t time_ms; /* The node's wall clock when the file was started. */
+    bool base;
+    const char *folder;
+};
+
+/* A growing list of files. Zero it before use, and free `files` with mem_free(). */
+struct archive_list {
+    struct archive_file *files;
+    size_t count;
+};
+
+void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES]);
+/* Parses a name that archive_name() wrote. Returns false for any other name. */
+bool archive_name_parse(struct span name, struct archive_file *out);
+void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES]);
+/* Appends the archive files in `folder` to `list`, in the order of their numbers. They point to
+ * `folder`, which must outlive them. */
+int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,
+                        struct error *e);
+
+struct archive_entry {
+    uint64_t index, term;
+    struct span data; /* Empty if the entry does not change the store. */
+};
+
+/* Build the payload of a log file's frame: call archive_frame_begin() once, and then
+ * archive_frame_add() for each entry from index `first` on. */
+void archive_frame_begin(struct buf *out, uint64_t cluster_id, uint64_t first);
+void archive_frame_add(struct buf *out, uint64_t term, struct span data);
+
+/* Receives one entry of a log file. A result other than 0 stops the reading. */
+typedef int (*archive_entry_cb)(void *arg, const struct archive_entry *entry, struct error *e);
+/* Passes each entry of the log file `f`, whose contents are `bytes`, to `cb`. A torn last frame is
+ * ignored. Returns 0, the result of `cb`, ERR_CORRUPT, or ERR_BADARG if no key fits. */
+int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
+                      archive_entry_cb cb, void *arg, struct error *e);
+/* Like archive_parse_log(), but reads the file. An error names the file. */
+int archive_read_log(struct env *env, const struct archive_file *f, const char *const *keys,
+                     archive_entry_cb cb, void *arg, struct error *e);
+
+#endif

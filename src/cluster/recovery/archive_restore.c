@@ -1,0 +1,324 @@
+/* Chooses a base in the archive, and applies the archived entries after it.
+ *
+ * An unreadable file is an error only if no other file has its contents.
+ *
+ * Invariants:
+ * PR1: Entries are applied without gaps, and each one's digest must match the state before it.
+ * PR2: If the archive shows that entries are missing before the requested point, loading fails. It
+ *      never returns an earlier state instead. */
+#include "cluster/recovery/archive_restore.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "cluster/core/feature.h"
+#include "cluster/recovery/archive_files.h"
+
+struct archive {
+    struct env *env;
+    const char *const *keys;
+    char **folders; /* The archive's directory, and then everything in it. */
+    size_t folders_count;
+    struct archive_list list;
+};
+
+/* ---- Listing ---- */
+
+static void add_folder(struct archive *a, const char *path)
+{
+    size_t bytes = strlen(path) + 1;
+    a->folders = mem_must_realloc(a->folders, (a->folders_count + 1) * sizeof *a->folders);
+    a->folders[a->folders_count++] = memcpy(mem_must_alloc(bytes), path, bytes);
+}
+
+static void add_subfolder(void *arg, const char *name)
+{
+    struct archive *a = arg;
+    struct archive_file file;
+    char path[ARCHIVE_PATH_BYTES];
+    if (!archive_name_parse(span_of(name), &file)) {
+        (void)snprintf(path, sizeof path, "%s/%s", a->folders[0], name);
+        add_folder(a, path);
+    }
+}
+
+int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
+                 struct error *e)
+{
+    struct archive *a = *out = mem_must_alloc(sizeof *a);
+    struct error skipped = { 0 };
+    *a = (struct archive){ .env = env, .keys = keys };
+    add_folder(a, dir);
+    int rc = env->ops->list_dir(env, dir, add_subfolder, a, e);
+    for (size_t i = 0; rc == 0 && i < a->folders_count; i++) {
+        /* Other files are expected here, but a folder that is closed to this user is not. */
+        if (archive_list_folder(env, a->folders[i], &a->list, &skipped) == ERR_NOPERM &&
+            strstr(a->folders[i], "/lost+found") == NULL) {
+            *e = skipped;
+            rc = e->code;
+        }
+    }
+    if (rc == 0 && a->list.count == 0) {
+        rc = error_set(e, ERR_NOTFOUND, "%s contains no archive", dir);
+        error_hint(e, "give --archive the directory that `archive` in the profile names");
+    }
+    return rc;
+}
+
+void archive_free(struct archive *a)
+{
+    if (a != NULL) {
+        for (size_t i = 0; i < a->folders_count; i++) {
+            mem_free(a->folders[i]);
+        }
+        mem_free(a->folders);
+        mem_free(a->list.files);
+        mem_free(a);
+    }
+}
+
+/* ---- Applying the log ---- */
+
+struct replay {
+    struct store *store;
+    struct backup_head *head; /* Describes the last entry that was applied. */
+    struct restore_point until;
+    bool passed; /* An entry beyond `until` was found. */
+};
+
+static int apply_entry(void *arg, const struct archive_entry *entry, struct error *e)
+{
+    struct replay *p = arg;
+    struct entry_head head = { 0 };
+    struct reader r;
+    if (p->passed || entry->index != p->head->index + 1) {
+        return 0;
+    }
+    int rc = entry->data.len > 0 ? entry_open(&r, entry->data.data, entry->data.len, &head, e) : 0;
+    p->passed = rc == 0 && (entry->index > p->until.index || head.time_ms > p->until.time_ms);
+    if (rc != 0 || p->passed) {
+        return rc;
+    }
+    if (head.feature_level > FEATURE_LEVEL) {
+        return error_set(e, ERR_CONFLICT, "entry %" PRIu64 " needs a newer version of usher",
+                         entry->index);
+    }
+    if (entry->data.len > 0) {
+        rc = entry_apply(p->store, entry->data.data, entry->data.len, entry->index, e); /* PR1 */
+        if (rc != 0) {
+            return rc;
+        }
+        store_group_commit(p->store);
+    }
+    p->head->index = entry->index;
+    p->head->term = entry->term;
+    return 0;
+}
+
+/* Returns whether the log file at position `i` can contain the entry after `head`. It cannot if a
+ * later base in its folder ends before that entry (AR3 in archiver.c). */
+static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
+{
+    const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
+    if (f->base || f->cluster_id != head->cluster_id || f->index > head->index + 1) {
+        return false;
+    }
+    for (const struct archive_file *g = f + 1; g < end && g->folder == f->folder; g++) {
+        if (g->base && g->cluster_id == f->cluster_id && g->index <= head->index) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Applies log files until the point is reached or no file continues the state. `problem` receives
+ * the error of a file that may have had the next entry. */
+static void apply_logs(const struct archive *a, struct replay *p, struct error *problem)
+{
+    bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
+    while (!p->passed && p->head->index < p->until.index) {
+        const struct archive_file *best = NULL;
+        for (size_t i = 0; i < a->list.count; i++) {
+            if (!read[i] && (best == NULL || a->list.files[i].index > best->index) &&
+                may_continue(a, i, p->head)) {
+                best = &a->list.files[i];
+            }
+        }
+        if (best == NULL) {
+            break;
+        }
+        read[best - a->list.files] = true;
+        struct error e = { 0 };
+        uint64_t before = p->head->index;
+        int rc = archive_read_log(a->env, best, a->keys, apply_entry, p, &e);
+        if (p->head->index > before || (rc != 0 && problem->code == 0)) {
+            *problem = e;
+        }
+    }
+    mem_free(read);
+}
+
+/* Returns the index of the cluster's first base after `head`, or 0 if there is none. */
+static uint64_t resumes_at(const struct archive *a, const struct backup_head *head)
+{
+    uint64_t lowest = 0;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        if (f->base && f->cluster_id == head->cluster_id && f->index > head->index &&
+            (lowest == 0 || f->index < lowest)) {
+            lowest = f->index;
+        }
+    }
+    return lowest;
+}
+
+/* Returns whether a log file of this cluster starts after a gap that follows `head`. */
+static bool has_later_log(const struct archive *a, const struct backup_head *head)
+{
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        if (!f->base && f->cluster_id == head->cluster_id && f->index > head->index + 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Advances the state in `store` to `until`, and fails if it cannot get there (invariant PR2). */
+static int roll_forward(const struct archive *a, struct restore_point until,
+                        struct restore_result *result, struct store *store, struct error *e)
+{
+    struct backup_head *head = &result->head;
+    struct replay p = { .store = store, .head = head, .until = until };
+    struct error problem = { 0 };
+    apply_logs(a, &p, &problem);
+    head->time_ms = store_time_ms(store);
+    head->digest = store_digest(store);
+    store_stats(store, &result->stats);
+    uint64_t resumes = resumes_at(a, head);
+    if (p.passed || head->index == until.index) {
+        return 0;
+    }
+    if (problem.code != 0) {
+        *e = problem;
+    } else if (resumes != 0) {
+        error_set(e, ERR_NOTFOUND,
+                  "the archive lacks the entries after %" PRIu64 ", and resumes at %" PRIu64,
+                  head->index, resumes);
+    } else if (has_later_log(a, head)) {
+        error_set(e, ERR_NOTFOUND, "the archive lacks entry %" PRIu64, head->index + 1);
+    } else if (until.index != UINT64_MAX) {
+        error_set(e, ERR_NOTFOUND, "the archive ends at entry %" PRIu64, head->index);
+    } else {
+        return 0;
+    }
+    if (e->hint[0] == '\0') {
+        error_hint(e, "add another node's folder to the archive, or use --until %" PRIu64,
+                   head->index);
+    }
+    return e->code;
+}
+
+/* ---- Choosing a base ---- */
+
+/* Returns the newest base that is not after `until` and is not marked in `tried`, or NULL. A
+ * `cluster_id` of 0 accepts any cluster. */
+static const struct archive_file *newest_base(const struct archive *a, uint64_t cluster_id,
+                                              struct restore_point until, const bool *tried)
+{
+    const struct archive_file *best = NULL;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        if (!f->base || tried[i] || (cluster_id != 0 && f->cluster_id != cluster_id) ||
+            f->index > until.index || f->time_ms > until.time_ms) {
+            continue;
+        }
+        bool same_cluster = best != NULL && best->cluster_id == f->cluster_id;
+        if (best == NULL || (same_cluster ? f->index > best->index : f->time_ms > best->time_ms)) {
+            best = f;
+        }
+    }
+    return best;
+}
+
+static bool is_after(const struct backup_head *head, struct restore_point until)
+{
+    return head->index > until.index || head->time_ms > until.time_ms;
+}
+
+/* Loads the newest readable base that is not after `until`. All candidates belong to the cluster of
+ * the first one. If none is readable, it returns the error of the newest. */
+static int load_base(const struct archive *a, uint64_t cluster_id, struct restore_point until,
+                     struct restore_result *result, struct store **store, struct error *e)
+{
+    bool *tried = memset(mem_must_alloc(a->list.count), 0, a->list.count);
+    char path[ARCHIVE_PATH_BYTES];
+    struct error first = { 0 };
+    for (const struct archive_file *f;
+         *store == NULL && (f = newest_base(a, cluster_id, until, tried)) != NULL;) {
+        tried[f - a->list.files] = true;
+        cluster_id = f->cluster_id;
+        archive_path(f, path);
+        error_clear(e);
+        if (restore_load(a->env, path, a->keys, result, store, e) != 0 ||
+            is_after(&result->head, until)) {
+            first = first.code == 0 ? *e : first;
+            store_free(*store);
+            *store = NULL;
+        }
+    }
+    mem_free(tried);
+    if (*store == NULL && first.code == 0) {
+        error_set(&first, ERR_NOTFOUND, "the archive has no backup from before that point");
+        error_hint(&first, "choose a later point, or give an older backup as FILE");
+    }
+    *e = *store == NULL ? first : *e;
+    return e->code;
+}
+
+int archive_load(struct archive *a, const char *file, struct restore_point until,
+                 struct restore_result *result, struct store **store, struct error *e)
+{
+    int rc = file != NULL ? restore_load(a->env, file, a->keys, result, store, e)
+                          : load_base(a, 0, until, result, store, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_after(&result->head, until)) {
+        error_set(e, ERR_BADARG, "%s was made after that point, at entry %" PRIu64, file,
+                  result->head.index);
+        error_hint(e, "leave out FILE to start from a backup in the archive");
+        return ERR_BADARG;
+    }
+    bool known = false;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        known = known || f->cluster_id == result->head.cluster_id;
+        result->last_index = f->index > result->last_index ? f->index : result->last_index;
+    }
+    if (!known) {
+        return error_set(e, ERR_NOTFOUND, "the archive has no files of the cluster that wrote %s",
+                         file);
+    }
+    rc = roll_forward(a, until, result, *store, e);
+    return rc != 0 ? rc : store_check(*store, e);
+}
+
+int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
+                        struct restore_result *result, struct store **store, struct error *e)
+{
+    const struct restore_point end = { UINT64_MAX, UINT64_MAX };
+    int rc = load_base(a, restored->cluster_id, end, result, store, e);
+    if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
+        store_free(*store); /* The archive may have a gap between its base and `file`. */
+        *store = NULL;
+        rc = restore_load(a->env, file, a->keys, result, store, e);
+    }
+    if (rc != 0) {
+        store_free(*store);
+        *store = NULL;
+        return rc;
+    }
+    return roll_forward(a, end, result, *store, e);
+}

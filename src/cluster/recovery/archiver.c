@@ -1,0 +1,510 @@
+/* Writes the log archive. One activity runs at a time, and all file I/O is on a worker thread:
+ *
+ * - A scan deletes expired files, and finds the entry after which the archive must continue.
+ * - A base is written if the folder has none that the log can continue, and once per interval. A
+ *   scan follows it.
+ * - A write appends the collected entries to the current log file as one frame, and syncs it.
+ *
+ * The archiver holds references to the entries that it has collected, so it neither copies them on
+ * the event loop nor delays compaction. A failure never stops the node. The archiver releases its
+ * entries and scans again later. If the log no longer has them by then, a new base ends the gap.
+ *
+ * Invariants:
+ * AR1: Only applied entries are archived, so the archive never needs to be truncated.
+ * AR2: Every log file continues a base or a log file before it in the folder, without a gap.
+ * AR3: A base includes the entries of all files before it, which can therefore be deleted.
+ * AR4: After a failure or a restart, a new log file is started, so no nonce is used twice. */
+#define LOG_MODULE "archive"
+
+#include "cluster/recovery/archiver.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "cluster/core/core.h"
+#include "cluster/recovery/archive_files.h"
+#include "cluster/recovery/backup_stream.h"
+
+#define WRITE_INTERVAL_MS 500
+/* The pause after a failure doubles from the first value to the second. */
+#define RETRY_MS_MIN      1000
+#define RETRY_MS_MAX      60000
+#define BASE_RETRY_MS     (UINT64_C(10) * 60 * 1000)
+#define BASE_INTERVAL_MS  (UINT64_C(24) * 60 * 60 * 1000)
+/* A log file is read into memory as a whole, so a new one is started at this size. */
+#define FILE_BYTES_MAX    (UINT64_C(32) << 20)
+/* The limit on the collected entries. Later ones wait in the log until these are being written. */
+#define QUEUE_BYTES_MAX   (UINT64_C(32) << 20)
+
+/* Consecutive entries, each with a reference to its payload. */
+struct entry_queue {
+    struct log_entry *entries;
+    size_t count, cap;
+    uint64_t first, bytes;
+};
+
+/* What a scan found about this node's cluster. All members but `number` are 0 without a base. */
+struct scan_result {
+    uint64_t number;              /* The highest number of any file in the folder. */
+    uint64_t base_index, base_ms; /* The newest base. */
+    uint64_t last;                /* The last entry in that base or in the log files after it. */
+};
+
+struct archiver {
+    struct cluster *c;
+    char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
+    bool busy;              /* An activity is running. */
+    bool scanned;           /* `found` describes the folder. */
+    bool has_gap;           /* The log lacks entry `collected` + 1, so a base is needed. */
+    uint64_t archived;      /* The last entry that is durable in the archive, or 0 if unknown. */
+    uint64_t collected;     /* The last entry that is archived or queued, or 0 if not collecting. */
+    uint64_t due_ms;        /* The monotonic time before which no activity starts. */
+    uint64_t retry_ms;      /* The pause after the last failure. */
+    uint64_t base_retry_ms; /* Until this time, only a gap starts a base. */
+    uint64_t current_ms;    /* When the archive last had every entry that was applied. */
+    struct entry_queue queue;
+    struct error failure; /* The reason of the last failure, until an activity has succeeded. */
+    struct error base_failure; /* Why the last base failed, if it did. */
+
+    /* The members below belong to the running activity. */
+    struct env_job job;
+    uint64_t cluster_id, began_wall_ms, began_ms;
+    struct scan_result found;
+    struct entry_queue writing;
+    struct archive_file file; /* The current log file, if `file_bytes` is not 0. */
+    struct frame_file frames;
+    uint64_t file_bytes;
+    uint8_t salt[FRAME_FILE_SALT_BYTES];
+    int status;
+    struct error error;
+};
+
+static void queue_release(struct entry_queue *q)
+{
+    for (size_t i = 0; i < q->count; i++) {
+        payload_unref(q->entries[i].payload);
+    }
+    mem_free(q->entries);
+    *q = (struct entry_queue){ 0 };
+}
+
+/* ---- On the worker thread: scanning ---------------------------------------------------------- */
+
+static int note_last(void *arg, const struct archive_entry *entry, struct error *e)
+{
+    (void)e;
+    uint64_t *last = arg;
+    *last = entry->index > *last ? entry->index : *last;
+    return 0;
+}
+
+/* Advances found.last to the end of the log file `f`. The process that wrote the file may have died
+ * before it synced it. A damaged file is left alone, and its entries are archived again. */
+static int scan_log(struct archiver *a, const struct archive_file *f)
+{
+    struct env *env = a->c->env;
+    struct env_file *file = NULL;
+    char path[ARCHIVE_PATH_BYTES];
+    archive_path(f, path);
+    int rc = env->ops->file_open(env, path, ENV_WRITE, &file, &a->error);
+    if (rc == 0) {
+        rc = env->ops->file_sync(file, &a->error);
+        env->ops->file_close(file);
+    }
+    if (rc == 0) {
+        rc = archive_read_log(env, f, a->c->o.backup_keys, note_last, &a->found.last, &a->error);
+    }
+    if (rc == ERR_CORRUPT || rc == ERR_BADARG) {
+        log_warn("%s", a->error.message);
+        return 0;
+    }
+    return rc;
+}
+
+/* Deletes the files before the newest base that is older than the retention period (AR3). */
+static int remove_expired(struct archiver *a, const struct archive_list *list)
+{
+    char path[ARCHIVE_PATH_BYTES];
+    size_t expired = 0;
+    int rc = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct archive_file *f = &list->files[i];
+        if (f->base && f->time_ms + a->c->o.archive_keep_ms > a->began_wall_ms) {
+            break;
+        }
+        expired = f->base ? i : expired;
+    }
+    for (size_t i = 0; rc == 0 && i < expired; i++) {
+        archive_path(&list->files[i], path);
+        rc = a->c->env->ops->remove(a->c->env, path, &a->error);
+    }
+    return rc;
+}
+
+/* Deletes the file `name` if it is a base that a crash left unfinished. */
+static void remove_partial(void *arg, const char *name)
+{
+    struct archiver *a = arg;
+    struct archive_file f;
+    char path[ARCHIVE_PATH_BYTES];
+    size_t len = strlen(name), suffix = strlen(".part");
+    if (len > suffix && strcmp(name + len - suffix, ".part") == 0 &&
+        archive_name_parse(span_make(name, len - suffix), &f)) {
+        (void)snprintf(path, sizeof path, "%s/%s", a->folder, name);
+        (void)a->c->env->ops->remove(a->c->env, path, NULL);
+    }
+}
+
+/* Fills in a->found from the newest base and the log files after it. */
+static int find_end(struct archiver *a, const struct archive_list *list)
+{
+    size_t after = list->count;
+    int rc = 0;
+    while (after > 0 && !list->files[after - 1].base) {
+        after--;
+    }
+    a->found.number = list->count > 0 ? list->files[list->count - 1].number : 0;
+    if (after == 0 || list->files[after - 1].cluster_id != a->cluster_id) {
+        return 0;
+    }
+    a->found.last = a->found.base_index = list->files[after - 1].index;
+    a->found.base_ms = list->files[after - 1].time_ms;
+    if (after < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
+        const struct archive_file *newest = &list->files[list->count - 1];
+        a->found.last = newest->index > a->found.last ? newest->index - 1 : a->found.last; /* AR2 */
+        rc = scan_log(a, newest);
+    }
+    return rc;
+}
+
+static void run_scan(struct env_job *job)
+{
+    struct archiver *a = job->arg;
+    struct env *env = a->c->env;
+    struct archive_list list = { 0 };
+    a->found = (struct scan_result){ 0 };
+    int rc = env->ops->make_dir(env, a->folder, &a->error);
+    rc = rc != 0 ? rc : env->ops->list_dir(env, a->folder, remove_partial, a, &a->error);
+    rc = rc != 0 ? rc : env->ops->sync_dir(env, a->folder, &a->error);
+    rc = rc != 0 ? rc : archive_list_folder(env, a->folder, &list, &a->error);
+    rc = rc != 0 ? rc : remove_expired(a, &list);
+    a->status = rc != 0 ? rc : find_end(a, &list);
+    mem_free(list.files);
+}
+
+/* ---- On the worker thread: writing ----------------------------------------------------------- */
+
+/* Appends `bytes` to the current log file, or creates the file with them, and syncs it. The file is
+ * opened each time, so that the archiver notices if it was deleted or its disk was unmounted. */
+static int append_durably(struct archiver *a, const struct buf *bytes)
+{
+    struct env *env = a->c->env;
+    struct env_file *file = NULL;
+    char path[ARCHIVE_PATH_BYTES];
+    bool create = a->file_bytes == 0;
+    archive_path(&a->file, path);
+    int rc = env->ops->file_open(env, path, ENV_WRITE | (create ? ENV_CREATE | ENV_EXCLUSIVE : 0),
+                                 &file, &a->error);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = env->ops->file_write(file, a->file_bytes, bytes->data, bytes->len, &a->error);
+    rc = rc != 0 ? rc : env->ops->file_sync(file, &a->error);
+    env->ops->file_close(file);
+    a->file_bytes += bytes->len;
+    return rc == 0 && create ? env->ops->sync_dir(env, a->folder, &a->error) : rc;
+}
+
+static void count_base(void *arg, const char *name)
+{
+    struct archive_file f;
+    *(size_t *)arg += archive_name_parse(span_of(name), &f) && f.base;
+}
+
+/* Creates the next log file. Its header is synced on its own, so only frames can be torn. */
+static int start_log_file(struct archiver *a)
+{
+    struct buf header = BUF_INIT;
+    size_t bases = 0;
+    a->file_bytes = 0;
+    a->file = (struct archive_file){ .number = ++a->found.number,
+                                     .cluster_id = a->cluster_id,
+                                     .index = a->writing.first,
+                                     .time_ms = a->began_wall_ms,
+                                     .folder = a->folder };
+    int rc = a->c->env->ops->list_dir(a->c->env, a->folder, count_base, &bases, &a->error);
+    if (rc == 0 && bases == 0) {
+        rc = error_set(&a->error, ERR_NOTFOUND, "the backups in %s were deleted", a->folder);
+    }
+    if (rc == 0) {
+        rc = frame_file_create(&a->frames, FRAME_FILE_LOG, a->c->o.backup_keys, a->salt, &header,
+                               &a->error);
+    }
+    rc = rc != 0 ? rc : append_durably(a, &header);
+    buf_free(&header);
+    return rc;
+}
+
+static void run_write(struct env_job *job)
+{
+    struct archiver *a = job->arg;
+    struct buf payload = BUF_INIT, frame = BUF_INIT;
+    int rc = a->file_bytes == 0 || a->file_bytes >= FILE_BYTES_MAX ? start_log_file(a) : 0;
+    archive_frame_begin(&payload, a->cluster_id, a->writing.first);
+    for (size_t i = 0; i < a->writing.count; i++) {
+        const struct log_entry *e = &a->writing.entries[i];
+        archive_frame_add(&payload, e->term,
+                          e->type == RAFT_COMMAND ? span_make(e->data, e->len) : SPAN_EMPTY);
+    }
+    if (rc == 0 && payload.failed) {
+        rc = error_set(&a->error, ERR_NOMEM, "out of memory");
+    }
+    rc = rc != 0 ? rc : frame_file_put(&a->frames, buf_span(&payload), &frame, &a->error);
+    a->status = rc != 0 ? rc : append_durably(a, &frame);
+    buf_free(&payload);
+    buf_free(&frame);
+}
+
+/* ---- On the event loop ----------------------------------------------------------------------- */
+
+/* Records a failure, and schedules a scan. */
+static void fail(struct archiver *a, const struct error *e)
+{
+    if (a->failure.code == 0 && !is_halted(a->c)) {
+        log_warn("cannot archive the log, and will keep trying: %s", e->message);
+    }
+    a->retry_ms = a->failure.code == 0 ? RETRY_MS_MIN : a->retry_ms * 2;
+    a->retry_ms = a->retry_ms < RETRY_MS_MAX ? a->retry_ms : RETRY_MS_MAX;
+    a->failure = *e;
+    a->scanned = false;
+    a->collected = 0;
+    a->due_ms = now_ms(a->c) + a->retry_ms;
+    queue_release(&a->queue);
+}
+
+static void clear_failure(struct archiver *a)
+{
+    if (a->failure.code != 0) {
+        log_info("archiving to %s works again", a->folder);
+        error_clear(&a->failure);
+    }
+}
+
+static void begin_activity(struct archiver *a)
+{
+    a->busy = true;
+    a->cluster_id = a->c->identity.cluster_id;
+    a->began_wall_ms = a->c->env->ops->wall_ms(a->c->env);
+    a->began_ms = now_ms(a->c);
+}
+
+static void start_job(struct archiver *a, void (*run)(struct env_job *),
+                      void (*done)(struct env_job *))
+{
+    begin_activity(a);
+    a->c->jobs++;
+    a->job = (struct env_job){ .run = run, .done = done, .arg = a };
+    a->c->env->ops->job(a->c->env, &a->job);
+}
+
+/* Ends the activity that ran as a job, and runs the work loop, which may free the archiver. */
+static void end_job(struct archiver *a)
+{
+    a->busy = false;
+    a->c->jobs--;
+    if (a->status != 0) {
+        fail(a, &a->error);
+    }
+    if (is_stopping(a->c)) {
+        archiver_stop(a->c);
+    }
+    cluster_wake(a->c);
+}
+
+/* Decides after which entry the archive continues. */
+static void on_scanned(struct env_job *job)
+{
+    struct archiver *a = job->arg;
+    if (a->status == 0) {
+        /* After a failed sync, a file may show entries that are not on its disk. */
+        bool unsure = a->archived >= a->found.base_index && a->archived < a->found.last;
+        a->archived = unsure ? a->archived : a->found.last;
+        a->scanned = true;
+        a->file_bytes = 0; /* Invariant AR4. */
+        a->has_gap = a->archived == 0;
+        if (a->has_gap || a->queue.count == 0 || a->queue.first > a->archived + 1) {
+            queue_release(&a->queue);
+            a->collected = a->archived;
+        }
+        if (!a->has_gap && a->archived >= a->c->applied) {
+            clear_failure(a);
+        }
+    }
+    end_job(a);
+}
+
+static void on_written(struct env_job *job)
+{
+    struct archiver *a = job->arg;
+    uint64_t last = a->writing.first + a->writing.count - 1;
+    if (a->status == 0) {
+        a->archived = last > a->archived ? last : a->archived;
+        a->current_ms = a->writing.bytes < QUEUE_BYTES_MAX ? a->began_ms : a->current_ms;
+        a->due_ms = a->began_ms + WRITE_INTERVAL_MS;
+        clear_failure(a);
+    }
+    queue_release(&a->writing);
+    end_job(a);
+}
+
+static void start_write(struct archiver *a)
+{
+    a->writing = a->queue;
+    a->queue = (struct entry_queue){ 0 };
+    a->c->env->ops->random(a->c->env, a->salt, sizeof a->salt);
+    start_job(a, run_write, on_written);
+}
+
+static void name_base(void *arg, const struct backup_head *head, char *name)
+{
+    const struct archiver *a = arg;
+    const struct archive_file f = { .number = a->found.number + 1,
+                                    .cluster_id = head->cluster_id,
+                                    .index = head->index,
+                                    .time_ms = head->taken_ms,
+                                    .base = true };
+    archive_name(&f, name);
+}
+
+static void on_base(void *arg, int status, const struct error *e, const struct backup_head *head,
+                    const char *path, uint64_t bytes)
+{
+    (void)head, (void)path, (void)bytes;
+    struct archiver *a = arg;
+    a->busy = false;
+    a->scanned = false;
+    if (status != 0) {
+        /* The log may still fit where a base does not, so it gets a turn before the next attempt.
+         */
+        a->base_retry_ms = now_ms(a->c) + BASE_RETRY_MS;
+        fail(a, e);
+        a->base_failure = *e;
+    } else {
+        error_clear(&a->base_failure);
+        clear_failure(a);
+    }
+}
+
+/* Starts a base. Entries are collected meanwhile, and are written to a new log file after it. */
+static void start_base(struct archiver *a)
+{
+    if (a->has_gap && a->archived != 0) {
+        log_warn("the log no longer has the entries after %" PRIu64
+                 ", so the archive continues from a new backup",
+                 a->archived);
+    }
+    a->collected = a->has_gap ? a->c->applied : a->collected;
+    a->has_gap = false;
+    begin_activity(a);
+    cluster_backup_into(a->c, a->folder, name_base, on_base, a);
+}
+
+/* Queues the applied entries after a->collected (invariant AR1). */
+static void collect(struct archiver *a)
+{
+    struct entry_queue *q = &a->queue;
+    while (a->collected != 0 && a->collected < a->c->applied && q->bytes < QUEUE_BYTES_MAX) {
+        const struct log_entry *e = log_cache_get(&a->c->log, a->collected + 1);
+        if (e == NULL) {
+            a->has_gap = true;
+            return;
+        }
+        if (q->count == q->cap) {
+            q->cap = q->cap * 2 + 64;
+            q->entries = mem_must_realloc(q->entries, q->cap * sizeof *q->entries);
+        }
+        a->collected++;
+        q->first = q->count == 0 ? a->collected : q->first;
+        q->entries[q->count++] = *e;
+        q->bytes += e->len + sizeof *e;
+        if (e->payload != NULL) {
+            payload_ref(e->payload);
+        }
+    }
+}
+
+/* Returns whether the newest base is older than a day or than the retention period. A base with a
+ * time far in the future counts too, because the clock has been set back since. */
+static bool is_base_due(const struct archiver *a)
+{
+    uint64_t now = a->c->env->ops->wall_ms(a->c->env), then = a->found.base_ms;
+    uint64_t age = now > then ? now - then : then - now;
+    return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms;
+}
+
+void archiver_run(struct cluster *c)
+{
+    struct archiver *a = c->archiver;
+    if (a == NULL || c->installing || c->applied == 0 || !is_serving(c)) {
+        return;
+    }
+    collect(a);
+    uint64_t now = now_ms(c);
+    a->current_ms = a->archived >= c->applied ? now : a->current_ms;
+    if (a->busy || now < a->due_ms) {
+        return;
+    }
+    /* A node that has restarted may not have applied the archived entries again yet (AR3). */
+    bool may_start_base = c->applied >= a->archived && !is_transferring_to_stop(c);
+    if (!a->scanned) {
+        start_job(a, run_scan, on_scanned);
+    } else if (may_start_base &&
+               (a->has_gap ? a->queue.count == 0 : now >= a->base_retry_ms && is_base_due(a))) {
+        start_base(a);
+    } else if (a->queue.count > 0) {
+        start_write(a);
+    }
+}
+
+void archiver_stop(struct cluster *c)
+{
+    struct archiver *a = c->archiver;
+    if (a != NULL && !a->busy && a->scanned && a->queue.count > 0) {
+        start_write(a);
+    }
+}
+
+int archiver_open(struct cluster *c, struct error *e)
+{
+    if (c->o.archive_dir == NULL) {
+        return 0;
+    }
+    struct archiver *a = c->archiver = mem_must_alloc(sizeof *a);
+    *a = (struct archiver){ .c = c, .current_ms = now_ms(c) };
+    int len = snprintf(a->folder, sizeof a->folder, "%s/%s", c->o.archive_dir, c->o.address);
+    return len > 0 && (size_t)len < sizeof a->folder
+               ? 0
+               : error_set(e, ERR_BADARG, "the path of the archive is too long");
+}
+
+void archiver_close(struct cluster *c)
+{
+    if (c->archiver != NULL) {
+        queue_release(&c->archiver->queue);
+        frame_file_close(&c->archiver->frames);
+        mem_free(c->archiver);
+    }
+}
+
+void cluster_archive_status(const struct cluster *c, struct archive_status *out)
+{
+    const struct archiver *a = c->archiver;
+    *out = (struct archive_status){ .error = "" };
+    if (a != NULL) {
+        out->folder = a->folder;
+        out->index = a->archived;
+        out->lag_ms = a->archived >= c->applied ? 0 : now_ms(c) - a->current_ms;
+        out->error = a->failure.code != 0 ? a->failure.message : a->base_failure.message;
+    }
+}

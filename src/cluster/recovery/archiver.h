@@ -1,0 +1,27 @@
+/* Copies this node's committed log entries, and a backup each day, to the archive directory, from
+ * which `restore --until` rebuilds the state of any point in time. */
+#ifndef USHER_CLUSTER_ARCHIVER_H
+#define USHER_CLUSTER_ARCHIVER_H
+
+#include "cluster/cluster.h"
+
+struct archive_status {
+    const char *folder; /* This node's folder in the archive, or NULL if archiving is off. */
+    uint64_t index;     /* The archive can restore every entry up to this one. 0 if unknown. */
+    /* For how long the archive has lacked an entry that this node has applied, or 0. */
+    uint64_t lag_ms;
+    const char *error; /* Why archiving fails, or "". */
+};
+/* The strings are valid until the next event loop iteration. */
+void cluster_archive_status(const struct cluster *c, struct archive_status *out);
+
+/* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. */
+int archiver_open(struct cluster *c, struct error *e);
+/* Collects the entries that were applied since the last call, and starts any work that is due. Call
+ * it in each pass of the work loop, before the log can be compacted. */
+void archiver_run(struct cluster *c);
+/* Starts writing the collected entries when the node begins to stop. */
+void archiver_stop(struct cluster *c);
+void archiver_close(struct cluster *c);
+
+#endif
