@@ -1,4 +1,4 @@
---- Implements `./dev mutate [NAME...]`. It applies the mutants in mutants.lua one at a time and requires the named test
+--- Implements `./dev mutate [NAME...]`. It applies the entries of tests/mutants one by one and requires the named test
 --- case to fail for each. A mutant that survives reveals a gap in the tests. `-l` lists the mutants and marks those
 --- that no longer match the source.
 ---
@@ -8,7 +8,7 @@
 --- Each test must first pass without the mutant, because a test that always fails detects nothing.
 package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
-local mutants = dofile("tests/mutants.lua")
+local mutants = dofile("tests/mutants/init.lua")
 
 local COPY = "build/mutate"
 local BUILD_SECONDS, TEST_SECONDS = 900, 180

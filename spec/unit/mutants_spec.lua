@@ -26,7 +26,7 @@ local function assert_compiles(mutant)
 end
 
 describe("mutants", function()
-    for _, path in ipairs { "tests/mutants.lua", "tests/sim/planted.lua" } do
+    for _, path in ipairs { "tests/mutants/init.lua", "tests/sim/planted.lua" } do
         it("each match the source exactly once:" .. path, function()
             local seen = 0
             for _, mutant in ipairs(dofile(path)) do

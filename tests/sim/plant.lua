@@ -89,7 +89,7 @@ end
 
 local planted = dofile("tests/sim/planted.lua")
 local bugs, by_name = {}, {}
-for _, mutant in ipairs(dofile("tests/mutants.lua")) do by_name[mutant.name] = mutant end
+for _, mutant in ipairs(dofile("tests/mutants/init.lua")) do by_name[mutant.name] = mutant end
 for _, name in ipairs(planted.known) do
     bugs[#bugs + 1] = by_name[name] or { name = name, breaks = "?", file = "README.md", from = "\0", to = "" }
 end

@@ -1,4 +1,4 @@
---- The bugs that `./dev mutate --sim` introduces for the simulator to find. `known` names entries of tests/mutants.lua.
+--- The bugs that `./dev mutate --sim` introduces for the simulator to find. `known` names entries in tests/mutants.
 --- The other entries have the same format as those.
 return {
     known = {

@@ -1,0 +1,20 @@
+--- The mutants that `./dev mutate` applies, one at a time. Every other file in this folder lists the mutants of
+--- one module. Each entry has these fields:
+---   name        The name to pass to `./dev mutate`.
+---   breaks      The guarantee that the mutant violates.
+---   file        The source file to change.
+---   from, to    The text to replace, which must occur exactly once in the file, and its replacement.
+---   test, spec  Either the C test program or the busted file to run.
+---   case        The test that must fail: a C test's name, or part of a busted title.
+---   seconds     The timeout of the test run (optional).
+---
+--- When the code changes, update `from` so that the mutant violates the same guarantee. Never delete an entry just
+--- because its text no longer matches.
+local mutants = {}
+local listing <close> = assert(io.popen("ls tests/mutants/*.lua"))
+for path in listing:lines() do
+    if path ~= "tests/mutants/init.lua" then
+        for _, mutant in ipairs(dofile(path)) do mutants[#mutants + 1] = mutant end
+    end
+end
+return mutants

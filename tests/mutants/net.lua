@@ -1,0 +1,49 @@
+--- The mutants of src/net. init.lua describes the fields.
+return {
+    {
+        name = "session-walks-free-slots", breaks = "a session never scans request slots that were freed",
+        file = "src/net/resp/verbs/console_verbs.c",
+        from = "restart the scan. */\n            req = c->requests.first;",
+        to = "restart the scan. */\n            req = req->next;",
+        test = "test_session", case = "test_reset_among_waiting",
+    },
+    {
+        name = "slow-reader-cut-off", breaks = "a slow reader of a long response is not disconnected",
+        file = "src/net/resp/conn.c",
+        from = "c->stalled_ms != 0 && unsent < c->stalled_bytes",
+        to = "c->stalled_ms != 0 && unsent > c->stalled_bytes",
+        test = "test_resp", case = "test_slow_reader",
+    },
+    {
+        name = "forwarded-by-anybody", breaks = "X-Forwarded-For is trusted only from web.proxies",
+        file = "src/net/http/guard/http_proxy.c",
+        from = "    return false;\n}\n\nstatic bool peer_is_trusted",
+        to = "    return true;\n}\n\nstatic bool peer_is_trusted",
+        spec = "spec/functional/shop_guest_spec.lua", case = "no more holds than one address", seconds = 400,
+    },
+    {
+        name = "network-not-counted", breaks = "the addresses of an IPv6 network count as one",
+        file = "src/net/page/visitors.c",
+        from = "sizeof v4) == 0 ? 16 : 8);", to = "sizeof v4) == 0 ? 16 : 16);",
+        test = "test_visitors", case = "test_counts_per_network",
+    },
+    {
+        name = "webhook-folder-not-synced", breaks = "undelivered messages survive a power loss",
+        file = "src/net/webhooks/backlog.c",
+        from = "code == 0 && w->sync && w->dir_needs_sync ?",
+        to = "code == 0 && w->sync && w->dir_needs_sync && w->code > 0 ?",
+        test = "test_backlog", case = "test_survives_crashes",
+    },
+    {
+        name = "webhook-gap-not-told", breaks = "a receiver is notified when it has missed messages",
+        file = "src/net/webhooks/backlog_read.c",
+        from = "bool gap = p->jumped || entry->unknown < entry->from;", to = "bool gap = p->jumped;",
+        test = "test_backlog", case = "test_survives_crashes",
+    },
+    {
+        name = "name-lookup-awaited", breaks = "the node keeps serving while a name server does not respond",
+        file = "src/net/outgoing/http_transfer.c",
+        from = "CURLOPT_QUICK_EXIT, 1L", to = "CURLOPT_QUICK_EXIT, 0L",
+        spec = "spec/functional/http_out_spec.lua", case = "name server", seconds = 120,
+    },
+}

@@ -1,0 +1,27 @@
+--- The mutants of src/script. init.lua describes the fields.
+return {
+    {
+        name = "job-before-commit", breaks = "a job starts only after its transaction has committed",
+        file = "src/script/jobs/job_runner.c",
+        from = "found && job_id_index(job->id) <= p->committed;", to = "found;",
+        test = "test_job_runner", case = "test_job_waits_for_its_commit",
+    },
+    {
+        name = "job-started-twice", breaks = "a leader does not start a job that it is already running",
+        file = "src/script/jobs/job_runner.c",
+        from = "    return a != NULL;\n", to = "    return a != NULL && a->state == ATTEMPT_RUNNING;\n",
+        test = "test_job_runner", case = "test_hanging_job_times_out_and_is_retried",
+    },
+    {
+        name = "idle-owner-waits", breaks = "the jobs of one owner cannot block those of another",
+        file = "src/script/jobs/job_runner.c",
+        from = "(of_owner == 0 || r->running < JOBS_RUNNING_MAX)", to = "r->running < JOBS_RUNNING_MAX",
+        test = "test_job_runner", case = "test_busy_owners_do_not_block_others",
+    },
+    {
+        name = "job-by-wrong-clock", breaks = "a leader whose clock is ahead does not start jobs early",
+        file = "src/script/jobs/job_runner.c",
+        from = "bool ready = cluster_is_ready_leader(r->o.cluster);", to = "bool ready = status.ready;",
+        test = "test_job_runner", case = "test_wrong_clock_starts_nothing",
+    },
+}

@@ -1,0 +1,64 @@
+--- The mutants of src/service. init.lua describes the fields.
+return {
+    {
+        name = "answer-before-commit", breaks = "a response is sent only after its entry is committed",
+        file = "src/service/requests/batch.c",
+        from = "response_groups_push(&all->flight, b->evaluated);",
+        to = "response_groups_push(&s->ready, b->evaluated);",
+        test = "test_service", case = "test_isolated_leader",
+    },
+    {
+        name = "refusal-on-speculation", breaks = "a rejection is sent only after leadership is confirmed again",
+        file = "src/service/requests/batch.c",
+        from = "    response_groups_push(&s->batches->flight, g);\n" ..
+            "    cluster_read(s->cluster, on_round_confirmed, g);\n",
+        to = "    (void)on_round_confirmed;\n    g->confirming = false;\n" ..
+            "    response_groups_push(&s->ready, g);\n",
+        test = "test_service", case = "test_isolated_leader",
+    },
+    {
+        name = "request-id-reused", breaks = "a known request ID with different arguments is a CONFLICT",
+        file = "src/service/requests/batch_fill.c",
+        from = "if (same) {",
+        to = "if (same || known.index != 0) {",
+        test = "test_service", case = "test_request_ids_deduplicate",
+    },
+    {
+        name = "refusal-not-remembered", breaks = "the rejection of a request with an ID is stored like a success",
+        file = "src/service/requests/batch_fill.c",
+        from = "if (id.len > 0 && is_final_result(b->response->code) &&",
+        to = "if (id.len > 0 && is_final_result(b->response->code) && b->response->code == 0 &&",
+        test = "test_service", case = "test_request_ids_deduplicate",
+    },
+    {
+        name = "forwarded-anew", breaks = "a forwarded request is retried only with the same request ID",
+        file = "src/service/requests/forward.c",
+        from = "        pending_make_id(p);\n", to = "        (void)pending_make_id;\n",
+        test = "test_service", case = "test_lost_response_is_retried",
+    },
+    {
+        name = "local-read-speculates", breaks = "local reads show only committed state, even on the leader",
+        file = "src/service/requests/read_window.c",
+        from = "    if (!w->open) {\n", to = "    if (!w->open && w->store == NULL) {\n",
+        test = "test_service", case = "test_local_read_shows_committed_state",
+    },
+    {
+        name = "own-write-unseen", breaks = "a session reads its own writes",
+        file = "src/service/requests/read_window.c",
+        from = "    return *seen;", to = "    return 0;",
+        test = "test_service_session", case = "test_reads_own_writes",
+    },
+    {
+        name = "polls-for-slow-commits", breaks = "a node busy-polls only while commits are fast",
+        file = "src/service/requests/batch.c",
+        from = "s->batches->commit_ns < QUICK_COMMIT_NS", to = "s->batches->commit_ns < 100 * QUICK_COMMIT_NS",
+        test = "test_service", case = "test_polls_only_for_fast_commits",
+    },
+    {
+        name = "draft-changes-published", breaks = "the changes of a draft reach no public subscriber",
+        file = "src/service/watching/seat_watch.c",
+        from = "withhold_change(s, ev->id, index);\n        return;",
+        to = "withhold_change(s, ev->id, index);",
+        spec = "spec/functional/productions_spec.lua", case = "sends the changes of a draft only",
+    },
+}
