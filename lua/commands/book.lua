@@ -7,6 +7,7 @@
 --- (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
+local overrides = require "engine.overrides"
 local staff = require "engine.staff"
 local pcall = pcall -- A local is faster to look up than a global.
 
@@ -327,10 +328,9 @@ local LIMIT = "The request exceeds a limit of the policy."
 local DENIED = "A rule rejects the request, or the event is closed."
 local TAKEN = "A seat is not free, or an area is full. The error suggests alternatives if there are any."
 
---- Wraps a command's function so that it rejects metadata that is not a JSON object, and supports --override. Older
---- nodes lack helpers.overridable and do not support --override.
+--- Wraps a command's function so that it rejects metadata that is not a JSON object, and supports --override.
 local function with_common_options(run)
-    run = helpers.overridable and helpers.overridable(run) or run
+    run = overrides.wrap(run)
     return function(tx, req)
         if req.metadata then helpers.object_text(req.metadata, "metadata") end
         return run(tx, req)

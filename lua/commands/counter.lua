@@ -1,5 +1,6 @@
 --- The commands of the box office's counter: sell, collect and set-contact.
 local helpers = require "engine.order_helpers"
+local overrides = require "engine.overrides"
 
 -- Returns the module engine.counter. It is loaded on use, because a copy of this file must load on older nodes.
 local function counter() return require "engine.counter" end
@@ -118,7 +119,7 @@ return {
             DENIED = "A rule rejects the request, or the event is closed.",
             CONFLICT = "The price differs from `--price`, or " .. OLD_NODE .. ".",
         },
-        run = helpers.overridable and helpers.overridable(sell) or sell, -- An older `lua` folder lacks the function.
+        run = overrides.wrap(sell),
     },
     command {
         name = "collect", group = "orders", kind = "transaction", access = "operator",

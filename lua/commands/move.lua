@@ -1,5 +1,6 @@
 --- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
+local overrides = require "engine.overrides"
 
 -- Returns the module that moves check-ins along with seats. It is loaded on use, because a copy of this file must load
 -- on older nodes.
@@ -209,7 +210,7 @@ return {
             EXPIRED = EXPIRED,
             CONFLICT = "The order was released or cancelled, or its new price differs from `--price`.",
         },
-        run = helpers.overridable and helpers.overridable(move) or move, -- Older nodes lack the function.
+        run = overrides.wrap(move),
     },
     command {
         name = "set-seats", group = "orders", kind = "transaction", access = "client",

@@ -173,10 +173,10 @@ local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +
     '%s+staff_role = "%a+",' }
 
 -- Modules that releases before 0.3.0 lack and do not need. On an old node, a copied command replaces the module with
--- functions that do nothing.
-local OPTIONAL_MODULES = { audit = true, staff = true }
+-- functions that only return their arguments.
+local OPTIONAL_MODULES = { audit = true, overrides = true, plugin_runner = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
-    .. "    or setmetatable({}, { __index = function() return function() end end }) -- Older nodes lack the module."
+    .. "    or setmetatable({}, { __index = function() return function(...) return ... end end }) -- For older nodes."
 
 -- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a
 -- node that has not been upgraded yet, so it requires our modules by the names that every release knows. A file

@@ -2,6 +2,7 @@
 local attempts = require "engine.payment_attempts"
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
+local overrides = require "engine.overrides"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
 
@@ -109,7 +110,7 @@ return {
             DENIED = "A rule rejects the request, or the event is closed.",
             CONFLICT = "Contact details were given while a node runs a version before 0.3.0.",
         },
-        run = helpers.overridable and helpers.overridable(reserve) or reserve, -- An older `lua` folder lacks it.
+        run = overrides.wrap(reserve),
     },
     command {
         name = "cancel-orders", group = "events", kind = "transaction", access = "operator",

@@ -65,19 +65,9 @@ end
 --- also loads on older nodes that lack the module. The field is nil on those nodes.
 M.productions = require "engine.productions"
 
---- The option --override, for a command whose function is wrapped with M.overridable.
+--- The option --override, for a command whose function is wrapped with `wrap` of engine/overrides.lua.
 M.OVERRIDE = { "override", "string", meta = "REASON",
     help = "for a manager: skip the rules that reject the request, and record this reason" }
-
---- Wraps a command's function so that it obeys the option --override.
----@param run fun(tx: Tx, req: table): any
----@return fun(tx: Tx, req: table): any
-function M.overridable(run)
-    return function(tx, req)
-        if req.override then return require("engine.overrides").run(tx, req, run) end
-        return run(tx, req)
-    end
-end
 
 --- Returns the usual response for an order, with the additional fields in `extra`, such as `already`.
 ---@param order Order

@@ -26,10 +26,7 @@ end
 
 --- Runs a command's function `run` while rules may be overridden, and returns its response. If rules were skipped for
 --- an order, it records them in the audit trail with the reason from req.override.
----@param tx Tx
----@param req table
----@param run fun(tx: Tx, req: table): any
-function M.run(tx, req, run)
+local function run_overriding(tx, req, run)
     staff.require_role(tx, "manager", "--override")
     if not req.override:find "%S" or (utf8.len(req.override) or math.huge) > REASON_CHARACTERS_MAX then
         policy.deny { code = "BADARG",
@@ -44,6 +41,16 @@ function M.run(tx, req, run)
     end
     current = { user = nil, rules = {} }
     return response
+end
+
+--- Wraps a command's function so that it obeys the option --override.
+---@param run fun(tx: Tx, req: table): any
+---@return fun(tx: Tx, req: table): any
+function M.wrap(run)
+    return function(tx, req)
+        if req.override then return run_overriding(tx, req, run) end
+        return run(tx, req)
+    end
 end
 
 return M

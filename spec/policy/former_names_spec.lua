@@ -78,7 +78,7 @@ describe("the default commands as files to copy", function()
             for key in pairs(definition) do assert.is_true(known[key], definition.name .. ": " .. key) end
             count = count + 1
         end
-        local function stub() return {} end
+        local function stub() return { wrap = function(run) return run end } end
         for file, text in pairs(answer.files) do
             local globals = setmetatable({ command = check, policy = stub, require = stub }, { __index = _G })
             assert(load(text, file, "t", globals))()
