@@ -1,8 +1,12 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 
---- Implements `prices`. Its modules are loaded on use, because a copy of this file must load on older nodes.
+-- Older nodes lack this module. A policy's copy of this file defines no command there, so they use their own `prices`.
+local is_supported, event_prices = pcall(require, "engine.event_prices")
+if not is_supported then return {} end
+
+--- Implements `prices`.
 local function prices(tx, req)
-    local event, event_prices = req.event, require "engine.event_prices"
+    local event = req.event
     if req.staff and not require("engine.price_lists").is_staff(tx.user) then
         deny { code = "NOPERM", message = "--staff needs access `client`" }
     end

@@ -23,6 +23,7 @@ describe("a policy with copies of this version's commands", function()
             c:must(1, "deploy-policy", bundle)
             assert.equal("booked", c:must(1, "book", "1", "ann", "A1").status)
             assert.matches("^TAKEN .*A2", select(2, c:call(1, "book", "1", "bob", "A1")))
+            if release.version ~= "0.1.0" then assert.equal("1", c:must(1, "prices", "1").event) end
         end)
     end
 end)
