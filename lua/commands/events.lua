@@ -1,6 +1,7 @@
 --- The commands that add, change, remove and show events.
 local audit = require "engine.audit"
 local plan = require "engine.seating_plan"
+local plugins = require "engine.plugin_runner"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
@@ -240,7 +241,7 @@ local function set_event(tx, req)
     if production and req.rules then
         deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
     end
-    local changes = change_chart(tx, req)
+    local previous_start, changes = req.event.starts_at, change_chart(tx, req)
     if req.attributes or req.merge or req.rules or not changes then
         local attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge)
         if production and attributes then helpers.productions.check_attributes(req.event, json.decode(attributes)) end
@@ -249,6 +250,7 @@ local function set_event(tx, req)
     end
     if production then helpers.productions.save(tx, production) end
     record_change(tx, req.event, before)
+    if req.event.starts_at ~= previous_start then plugins.run_reschedule_hooks(tx, req.event, previous_start) end
     if changes and tx.dry_run then return { event = req.event.id, chart = req.chart, seats = summary_of(changes) } end
     return req.event
 end
@@ -403,7 +405,9 @@ return {
         example = [[set-event 1 --merge '{"title":"Arrival"}']],
         description = [[Changes an event, even while it is on sale. When the chart changes, every order keeps its seats,
             matched by alias, position or label. With `--chart` and `--dry-run`, the response lists the seats that would
-            be moved, renamed or lost.]],
+            be moved, renamed or lost.
+
+            If the start time changes, the [mail plugin](../guides/mail.md) notifies the ticket holders.]],
         args = { EVENT },
         options = {
             ATTRIBUTES,

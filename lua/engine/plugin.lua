@@ -88,11 +88,14 @@ local function read_needs(needs)
     return out
 end
 
---- Checks that a plugin's `hooks` maps known hook names to functions, and returns it.
+--- Checks that a plugin's `hooks` maps known hook names to functions, and returns it. A plugin can have the hooks of a
+--- policy, and `reschedule`.
 local function read_hooks(hooks)
+    local known = { reschedule = true }
+    for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
-        if not policy.HOOKS[name] then
-            fail("hooks: unknown hook '%s'%s", tostring(name), did_you_mean.hint(name, policy.HOOKS))
+        if not known[name] then
+            fail("hooks: unknown hook '%s'%s", tostring(name), did_you_mean.hint(name, known))
         end
         check_type("hooks." .. name, hook, "function")
     end

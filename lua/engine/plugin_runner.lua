@@ -214,13 +214,14 @@ end
 
 -- ---- Loading the installed plugins ---------------------------------------------------------
 
-local records, prepared = {}, {}
+local records, prepared, reschedule_hooks = {}, {}, {}
 
 --- Starts reloading the plugins by discarding the loaded ones. Returns the number of enabled plugins in `installed`.
 ---@param installed table[] The result of plugins_push().
 ---@return integer
 function M.begin(installed)
     records, prepared, M.rules, M.seat_rules, M.questions, M.shop = {}, {}, nil, false, {}, {}
+    reschedule_hooks = {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -279,7 +280,16 @@ function M.finish()
         end
     end
     records, prepared, M.rules = {}, {}, rules[1] and by_verb or nil
+    reschedule_hooks = hooks.reschedule or {}
     return hooks, rules, commands, chain_prices(prices)
+end
+
+--- Runs the plugins' `reschedule` hooks for an event whose start time has changed.
+---@param tx Tx
+---@param event Event
+---@param previous? integer The start time before the change, if the event had one.
+function M.run_reschedule_hooks(tx, event, previous)
+    for _, hook in ipairs(reschedule_hooks) do hook(tx, event, previous) end
 end
 
 --- Returns the ruleset's rules `own`, followed by the plugins' rules for the same kind of request (`verb`). Call it

@@ -2,6 +2,7 @@
 --- their contents match.
 local calendar = require "calendar"
 local html = require "usher.html"
+local mailbox = require "mailbox"
 local money = require "usher.money"
 local qr = require "usher.qr"
 local templates = require "templates"
@@ -153,8 +154,9 @@ local function build_view(facts, ctx)
         end
     end
     if job.gone and facts.events[1] then view.sections[#job.gone + 1].heading = translate "still_valid" end
-    if site and facts.key and facts.events[1] then
-        view.link = ("%s/orders/%s#%s"):format(site, url.encode(job.order), facts.key)
+    -- The shop itself serves the demo's mailbox, so a link there works without the public URL.
+    if (site or mailbox.is_enabled(ctx)) and facts.key and facts.events[1] then
+        view.link = ("%s/orders/%s#%s"):format(site or "", url.encode(job.order), facts.key)
         view.link_text = translate(job.kind == "offer" and "offer_link" or "link")
         table.insert(view.closing, 1, translate "link_warning")
     end

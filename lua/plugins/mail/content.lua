@@ -32,7 +32,7 @@ local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 ---@field balance integer
 ---@field currency? string
 ---@field expires_at? integer
----@field revision integer Grows with each change to the order.
+---@field revision integer Grows with each change to the order or to the start of one of its events.
 
 --- Returns the order's e-mail address, or nil.
 ---@param order Order
@@ -47,6 +47,17 @@ end
 ---@param order Order
 ---@return string
 function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
+
+--- Returns the key under which the StartChange of an event is stored.
+---@param event_id string
+---@return string
+function M.start_change_key(event_id) return "start/" .. event_id end
+
+--- Returns the log index at which an event's start was last changed, or 0 if it has not been changed.
+---@param tx Tx
+---@param event_id string
+---@return integer
+function M.start_index(tx, event_id) return (tx:get(M.start_change_key(event_id)) or {}).index or 0 end
 
 --- Returns an event attribute as text of at most TEXT_CHARACTERS_MAX characters, or nil if it is not a string or
 --- number.
@@ -124,6 +135,7 @@ local function applies(tx, job, order)
     if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
+    if job.start_index ~= M.start_index(tx, job.event) then return false end -- A newer reminder replaces this one.
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now
@@ -145,8 +157,10 @@ function M.read(tx, req)
     local events = job.kind == "offer" and M.describe_places(order.seats) or job.kind == "refund" and json.list {}
         or describe_tickets(tx, order, job.event)
     if job.event and #events == 0 then return { job = job } end
+    local revision = order.index
+    for _, event in ipairs(events) do revision = math.max(revision, M.start_index(tx, event.id)) end
     return { job = job, contact = order.contact, events = events, key = link_key(tx, order), price = order.price,
-        balance = order.balance, currency = order.currency, expires_at = order.expires_at, revision = order.index }
+        balance = order.balance, currency = order.currency, expires_at = order.expires_at, revision = revision }
 end
 
 return M

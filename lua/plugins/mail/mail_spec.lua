@@ -110,7 +110,7 @@ describe("the mail plugin", function()
         house:grants(("move %s A1 A2"):format(book(house, ANN, "A1")))
         new_mail(house)
         house:grants [[set-event 1 --merge '{"start":"2026-01-20 19:30"}']]
-        assert.same({}, new_mail(house, "18d"))
+        assert.equal("New date or time: Hamlet", only_mail(house, "18d").subject)
         assert.equal("Reminder: Hamlet", only_mail(house, "5d").subject)
     end)
 
@@ -124,7 +124,9 @@ describe("the mail plugin", function()
         book(house, ANN, "A4")
         for _, job in ipairs(house:jobs()) do
             for _, value in pairs(job.data) do
-                assert.falsy(value:find "example" or value:find "Ann" or value:find "guest")
+                for _, personal in ipairs { "example", "Ann", "guest" } do
+                    assert.falsy(tostring(value):find(personal))
+                end
             end
         end
         house:grants("forget " .. ANN)
@@ -190,5 +192,71 @@ describe("the mail plugin", function()
         assert.equal(("order %s: 452 [address] try later"):format(order), house:advance("1h")[1].error)
         house:fake_mail()
         assert.equal(2, #new_mail(house, "11m"))
+    end)
+end)
+
+describe("a rescheduled event", function()
+    local function move(house, start) house:grants(([[set-event 1 --merge '{"start":"%s"}']]):format(start)) end
+
+    it("is announced to its ticket holders, with the new time and an earlier reminder", function()
+        local house = new_house()
+        local order = book(house, ANN, "A1")
+        local sequence = only_mail(house).attachments[2].body:match "SEQUENCE:(%d+)"
+        house:grants "book 1 carl A2"
+        house:grants "reserve 1 dora A3 --until 2026-01-04 --email dora@example.org"
+        move(house, "2026-01-05 15:00")
+        house:advance "1s"
+        book(house, BOB, "A4", contact "bob@example.org")
+        assert.equal("Your tickets: Hamlet", only_mail(house).subject)
+        local mail = only_mail(house, "5m")
+        assert.same({ "ann@example.org", "New date or time: Hamlet" }, { mail.to, mail.subject })
+        assert_has(mail.text, "Monday, 5 January 2026 at 15:00")
+        assert_has(mail.text, house:grants("tickets " .. order).tickets[1].code)
+        assert_has(mail.attachments[2].body, "DTSTART:20260105T140000Z")
+        assert.is_true(tonumber(mail.attachments[2].body:match "SEQUENCE:(%d+)") > tonumber(sequence))
+        assert.equal(2, #new_mail(house, "4d"))
+        assert.same({}, new_mail(house, "10d"))
+    end)
+
+    it("is not announced if the start stays, is corrected at once, or is in the past", function()
+        local house = new_house()
+        book(house, ANN, "A1")
+        only_mail(house)
+        house:grants [[set-event 1 --merge '{"title":"Macbeth","start":"2026-01-10T18:30Z"}']]
+        move(house, "2026-10-01 19:30")
+        house:advance "1m"
+        move(house, "2026-01-10 19:30")
+        assert.equal("Reminder: Macbeth", only_mail(house, "9d").subject)
+        move(house, "2025-01-10 19:30")
+        assert.same({}, new_mail(house, "1d"))
+    end)
+
+    it("is announced once for each order, in steps that can be interrupted", function()
+        local house = new_house { remind = false }
+        house:grants [=[add-event 2 '[{"row":"A","seats":450}]' --attributes '{"start":"2026-01-10 19:30"}']=]
+        for i = 1, 450 do house:grants(("sell 2 c%d A%d --method cash --email c%d@example.org"):format(i, i, i)) end
+        new_mail(house)
+        house:grants [[set-event 2 --merge '{"start":"2026-01-11 19:30"}']]
+        house:grants "jobs pause mail/rescheduled"
+        assert.same({}, new_mail(house, "5m"))
+        house:grants("mail-rescheduled 2", { done = false })
+        local first = #new_mail(house)
+        assert.is_true(first > 0 and first <= 200, first)
+        house:grants "jobs resume mail/rescheduled"
+        assert.equal(450 - first, #new_mail(house, "5m"))
+        house:grants("mail-rescheduled 2", { done = true })
+        assert.same({}, new_mail(house, "5m"))
+    end)
+end)
+
+describe("the demo's mailbox", function()
+    it("keeps its mails while outdated addresses are deleted", function()
+        local house, key = new_house(), "wait/" .. ANN .. "/1"
+        house:install(".", nil, { mailbox = "yes" })
+        book(house, ANN, "A1")
+        house:request("POST /x/mail/wait", { user = { guest = ANN }, body = { event = "1", email = "w@example.org" } })
+        house:advance "10d"
+        assert.is_nil(house:plugin_data("mail", key))
+        assert_has(house:request("GET /x/mail/box", { user = { access = "admin" } }).body, "Your tickets: Hamlet")
     end)
 end)

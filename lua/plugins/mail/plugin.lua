@@ -3,10 +3,12 @@ local compose = require "compose"
 local content = require "content"
 local mailbox = require "mailbox"
 local requests = require "requests"
+local reschedule = require "reschedule"
 local triggers = require "triggers"
 
 ---@class (partial) usher.Functions
 ---@field mail_content function
+---@field mail_rescheduled function
 ---@field mail_tickets function
 
 local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
@@ -49,10 +51,10 @@ return plugin {
     hooks = {
         take = requests.mail_offer, forget = requests.forget, tick = requests.delete_outdated,
         booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
-        cancel = triggers.cancel, refund = triggers.refund,
+        cancel = triggers.cancel, refund = triggers.refund, reschedule = reschedule.record,
     },
     jobs = {
-        send = send, remind = send, find = requests.find_orders,
+        send = send, remind = send, find = requests.find_orders, rescheduled = reschedule.run_job,
         cooldown = function() end, -- While this job waits, its key prevents another resend of the same order.
     },
     routes = {
@@ -67,6 +69,12 @@ return plugin {
             args = { { "order", "order", help = "the order's ID" } },
             options = { { "for-visitor", "bool", help = "skip past events, and obey the setting resend_every" } },
             run = triggers.resend,
+        },
+        command {
+            name = "mail-rescheduled", group = "orders", access = "operator",
+            summary = "Queue the next mails about an event's new start; the plugin's job runs this",
+            args = { { "event", "string", help = "the event's ID" } },
+            run = reschedule.step,
         },
         command {
             name = "mail-content", group = "orders", access = "operator", read = "linearizable",

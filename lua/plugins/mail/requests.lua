@@ -103,15 +103,16 @@ function M.forget(tx, customer)
     return #keys > 0
 end
 
---- Returns true if a stored address has expired, or its event has started or was cancelled or removed.
+--- Returns true if a stored value has expired, or its event has started or was cancelled or removed. The mails of the
+--- demo's mailbox have neither an expiry time nor an event.
 local function is_outdated(tx, request)
-    if request.expires_at <= tx.now then return true end
+    if (request.expires_at or math.huge) <= tx.now then return true end
     if not request.event then return false end
     local event = tx:event(request.event)
     return not event or event.attributes.cancelled == true or (event.starts_at or math.huge) <= tx.now
 end
 
---- The hook `tick`. It examines some of the stored addresses, and deletes those that can no longer be used.
+--- The hook `tick`. It examines some of the plugin's stored values, and deletes those that can no longer be used.
 ---@param tx Tx
 function M.delete_outdated(tx)
     local cursor = tx:get "cursor"

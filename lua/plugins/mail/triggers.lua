@@ -9,7 +9,8 @@ local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is de
 ---@field kind string Selects the texts, such as "booked".
 ---@field order string
 ---@field owner string The result of content.owner when the job was added.
----@field event? string For a reminder, the event's ID.
+---@field event? string For a reminder or a changed start, the event's ID.
+---@field start_index? integer For a reminder, the result of content.start_index when the job was added.
 ---@field gone? MailEvent[] For a cancellation, the cancelled seats. Their event may be removed before the job runs.
 ---@field amount? integer The amount of a refund.
 ---@field currency? string
@@ -28,13 +29,17 @@ function M.enqueue(tx, order, kind, details)
 end
 
 --- Schedules a reminder for each of the order's events whose reminder time is still in the future.
-local function schedule_reminders(tx, order)
+---@param tx Tx
+---@param order Order
+function M.schedule_reminders(tx, order)
     local settings, owner, previous = tx.plugin.settings, content.owner(order), nil
     for _, place in ipairs(settings.remind and order.seats or {}) do
         local event = place.event
         if event ~= previous and event.starts_at and event.starts_at - settings.remind_before > tx.now then
-            tx:enqueue("remind", { kind = "reminder", order = order.id, owner = owner, event = event.id },
-                { at = event.starts_at - settings.remind_before, key = ("%s/%s"):format(owner, event.id) })
+            local index = content.start_index(tx, event.id)
+            tx:enqueue("remind",
+                { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
+                { at = event.starts_at - settings.remind_before, key = ("%s/%s/%d"):format(owner, event.id, index) })
         end
         previous = event
     end
@@ -43,7 +48,7 @@ end
 --- Queues a mail of this kind with the order's tickets, and schedules its reminders.
 local function send_tickets(tx, order, kind)
     M.enqueue(tx, order, kind)
-    schedule_reminders(tx, order)
+    M.schedule_reminders(tx, order)
 end
 
 local function is_booked_with_address(order) return order.status == "booked" and content.address(order) ~= nil end
@@ -67,7 +72,7 @@ end
 
 --- The hook that schedules reminders for the new order, `part`, after a split.
 function M.split(tx, _, _, part)
-    if is_booked_with_address(part) then schedule_reminders(tx, part) end
+    if is_booked_with_address(part) then M.schedule_reminders(tx, part) end
 end
 
 --- The hook that queues a mail about the cancelled places, `gone`, with the amount to be refunded.

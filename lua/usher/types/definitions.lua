@@ -78,6 +78,8 @@
 ---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
 ---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
 --- own data, and returns true if there was any.
+---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
+--- an event's start. `previous` is the former `event.starts_at`.
 
 --- A fee, discount or tax that appears as a line of each order. A charge has either `price` or `percent`.
 ---@class Charge: Closed

@@ -10,6 +10,8 @@ return {
     received_text = "diese Karten wurden an Sie weitergegeben. Zeigen Sie am Einlass den Code jeder Karte.",
     changed_subject = "Ihre Karten wurden geändert: {title}",
     changed_text = "Ihre Bestellung wurde geändert. Dies sind jetzt Ihre Karten.",
+    rescheduled_subject = "Neuer Termin: {title}",
+    rescheduled_text = "Der Termin dieser Veranstaltung hat sich geändert. Ihre Karten gelten für den neuen Termin.",
     reminder_subject = "Erinnerung: {title}",
     reminder_text = "wir freuen uns auf Ihren Besuch. Hier sind Ihre Karten.",
     offer_subject = "Plätze sind frei geworden: {title}",

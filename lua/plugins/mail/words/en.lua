@@ -10,6 +10,8 @@ return {
     received_text = "These tickets have been passed on to you. Show each ticket's code at the door.",
     changed_subject = "Your tickets have changed: {title}",
     changed_text = "Your order has changed. These are your tickets now.",
+    rescheduled_subject = "New date or time: {title}",
+    rescheduled_text = "The date or time of this event has changed. Your tickets remain valid for the time below.",
     reminder_subject = "Reminder: {title}",
     reminder_text = "We look forward to seeing you soon. Here are your tickets.",
     offer_subject = "Seats are available: {title}",

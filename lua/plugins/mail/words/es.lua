@@ -10,6 +10,8 @@ return {
     received_text = "Le han cedido estas entradas. Muestre el código de cada entrada en la puerta.",
     changed_subject = "Sus entradas han cambiado: {title}",
     changed_text = "Su pedido ha cambiado. Estas son ahora sus entradas.",
+    rescheduled_subject = "Nueva fecha u hora: {title}",
+    rescheduled_text = "La fecha o la hora de este evento ha cambiado. Sus entradas siguen siendo válidas.",
     reminder_subject = "Recordatorio: {title}",
     reminder_text = "Le esperamos pronto. Aquí tiene sus entradas.",
     offer_subject = "Hay plazas disponibles: {title}",

@@ -10,6 +10,8 @@ return {
     received_text = "Ces billets vous ont été transmis. Présentez le code de chaque billet à l’entrée.",
     changed_subject = "Vos billets ont été modifiés : {title}",
     changed_text = "Votre commande a été modifiée. Voici vos nouveaux billets.",
+    rescheduled_subject = "Nouvelle date ou heure : {title}",
+    rescheduled_text = "La date ou l’heure de cet événement a changé. Vos billets restent valables.",
     reminder_subject = "Rappel : {title}",
     reminder_text = "Nous avons hâte de vous accueillir. Voici vos billets.",
     offer_subject = "Des places se sont libérées : {title}",
