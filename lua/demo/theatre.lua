@@ -119,10 +119,12 @@ end
 --- Sells half of an event's seats, unless an earlier run has done so. It skips seats that are taken or that the rules
 --- reject.
 local function sell_half(event)
-    if must(usher.orders { event = event, customer = "demo-1" })[1] then return end
+    if must(usher.orders { event = event, customer = "demo-" .. MAILED_ORDERS + 1 })[1] then return end
     for i, seats in ipairs(parties()) do
         local name = BUYERS[(i - 1) % #BUYERS + 1]
-        usher.sell { event, "demo-" .. i, seats, name = name, method = i % 4 == 0 and "cash" or "card",
+        -- Only the mails of guests link to the order.
+        local customer = i <= MAILED_ORDERS and "guest-" .. crypto.hex(crypto.random(16)) or "demo-" .. i
+        usher.sell { event, customer, seats, name = name, method = i % 4 == 0 and "cash" or "card",
             email = i <= MAILED_ORDERS and name:lower() .. "@example.com" or nil,
             code = i % 9 == 0 and { CODE } or nil }
     end

@@ -9,8 +9,14 @@ local program = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. 
 --- A script that prints what the demo contains, as JSON.
 local REPORT = [[
 local tonight = usher.programme { production = "tempest" }.dates[1]
-print(json.encode { tonight = tonight, dates = #usher.events(), now = now(), orders = #usher.orders {},
-    cinema = usher.hold { "1", "ann", "C1", dry_run = true },
+local deadline, mails = now() + 30000, {}
+while not mails[1] and now() < deadline do
+    sleep "50ms"
+    mails = usher.plugin_keys { "mail", "mailbox:" }.keys
+end
+local link = json.encode(usher.plugin_get { "mail", mails[1] }):gsub("\\", ""):match 'href="(.-)"'
+print(json.encode { link = link, tonight = tonight, dates = #usher.events(), now = now(),
+    orders = #usher.orders {}, cinema = usher.hold { "1", "ann", "C1", dry_run = true },
     discounted = usher.best { tonight.event, "ann", 1, category = "balcony", code = { "welcome" }, dry_run = true } })
 ]]
 
@@ -35,6 +41,7 @@ describe("the demo's theatre", function()
         assert.same({ 2350, 4950 }, { tonight.price_from, tonight.price_to })
         assert.equal(1760 + 150, first.discounted.price)
         assert.equal(0, first.cinema.price)
+        assert.matches("^/orders/%w+#[%w_-]+$", first.link)
         local second = report()
         assert.same({ first.dates, first.orders }, { second.dates, second.orders })
     end)
