@@ -1,4 +1,5 @@
 --- Moves an order to another date, which is another event with the same title.
+local change_fees = require "change_fees"
 local formats = require "formats"
 local terms = require "terms"
 local words = require "words"
@@ -117,7 +118,7 @@ function M.change(tx, req)
     local paid, refunded, answers = order.paid, order.refunded, order.ticket_answers
     -- The fee is added first, so that it is deducted from the refund for cheaper seats.
     local fee = count * tx.plugin.settings.change_fee
-    if fee > 0 then tx:amend(order, { price = order.price + fee }) end
+    if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end

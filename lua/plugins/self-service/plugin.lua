@@ -1,5 +1,6 @@
 -- Lets buyers cancel tickets, change the date, pass tickets on and offer them for resale, on the venue's terms. Each
 -- action is a form on the buyer's order page. See docs/guides/self-service.md.
+local change_fees = require "change_fees"
 local dates = require "dates"
 local formats = require "formats"
 local resale = require "resale"
@@ -9,14 +10,14 @@ local words = require "words"
 ---@class (partial) usher.Functions
 ---@field check_offer function
 
---- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee, and the rest of the payment is
---- recorded as a refund that is due.
+--- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee and any fees for changing the
+--- date. The rest of the payment is recorded as a refund that is due.
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
     local paid = order.paid
-    tx:finish(order, "cancelled", not is_whole and places or nil,
-        { keep = count * tx.plugin.settings.cancel_fee, owed = true })
+    local fees = count * tx.plugin.settings.cancel_fee + (is_whole and change_fees.of(tx, order) or 0)
+    tx:finish(order, "cancelled", not is_whole and places or nil, { keep = fees, owed = true })
     local refund = paid - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
@@ -81,7 +82,13 @@ return plugin {
     },
     needs = { tx = { "amend", "confirm", "finish", "give", "refund", "reseat", "set_answers", "set_contact", "split",
         "take", "waive" } },
-    hooks = { booked = resale.booked, pay = resale.paid, cancel = resale.lost_seats, reseat = resale.lost_seats },
+    hooks = {
+        booked = resale.booked, pay = resale.paid, reseat = resale.lost_seats, split = change_fees.split,
+        cancel = function(tx, order, gone)
+            change_fees.delete_if_cancelled(tx, order)
+            resale.lost_seats(tx, order, gone)
+        end,
+    },
     jobs = {
         ["check-offer"] = function(_, job)
             local result = assert(usher.check_offer { job.data.offer })

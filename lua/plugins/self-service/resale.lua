@@ -3,6 +3,7 @@
 --- An offered ticket is cancelled, which voids its code and lets the waiting list have the seat. The venue keeps the
 --- seller's money until the offer ends in one of two ways: the seller is refunded, or gets the seat back as a new order
 --- that this money pays for. Each ticket on offer has the key offer/EVENT/LABEL/NUMBER, so the oldest sorts first.
+local change_fees = require "change_fees"
 local formats = require "formats"
 local terms = require "terms"
 local url = require "usher.url"
@@ -69,16 +70,17 @@ end
 -- ---- Making an offer ----
 
 --- Cancels one ticket for resale without refunding it. Returns the amount that a cancellation would have refunded, and
---- the ticket's price including non-refundable charges.
+--- the ticket's price including non-refundable charges. Neither includes the fees for changing the date.
 local function cancel_and_keep(tx, order, ticket)
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
-    local paid, price, amount = order.paid, order.price, 0
+    local fees = seats and 0 or change_fees.of(tx, order)
+    local paid, price, amount = order.paid, order.price - fees, 0
     -- A trial cancellation, which is then undone, gives the refund after all charges and discounts.
     tx:attempt(function()
-        amount = paid - tx:finish(order, "cancelled", seats).paid
+        amount = paid - tx:finish(order, "cancelled", seats, { keep = fees }).paid
         deny "undone"
     end)
-    tx:finish(order, "cancelled", seats, { keep = amount, owed = true })
+    tx:finish(order, "cancelled", seats, { keep = amount + fees, owed = true })
     return amount, math.max(amount, price - (seats and order.price or 0))
 end
 

@@ -113,6 +113,37 @@ describe("changing the date", function()
         assert.same({ 2, 0 }, { house:count("free", "3") + 1, house:count("booked", "2") })
     end)
 
+    it("keeps the fee when the tickets are cancelled later, one by one or after one was passed on", function()
+        for _, passes in ipairs { false, true } do
+            local house, ann, order = new_house({ change_fee = 200, pass = true }, "A1..A3")
+            ann:grants(("change-date %s 2"):format(order), { refund = 900 })
+            local refund = ann:grants(("cancel-tickets %s 2:A3"):format(order)).refund
+            if passes then
+                ann:grants(("pass-tickets %s 2:A2 Bob bob@example.org"):format(order))
+                for _, other in ipairs(house:grants "orders --status booked") do
+                    refund = refund + house:as { guest = other.customer }
+                        :grants(("cancel-tickets %s all"):format(other.order)).refund
+                end
+            else
+                refund = refund + ann:grants(("cancel-tickets %s all"):format(order)).refund
+            end
+            assert.equal(3 * 2000, refund)
+            assert.is_nil(house:plugin_data("self-service", "fee/" .. order))
+        end
+    end)
+
+    it("keeps the fee when the tickets are resold, and refunds it when the event is cancelled", function()
+        local house, ann, order = new_house({ change_fee = 200 }, "A1..A4")
+        ann:grants(("change-date %s 2"):format(order), { refund = 1200 })
+        ann:grants(("offer-tickets %s all"):format(order))
+        local second = house:grants("book 2 bob A1..A4 --method card").order
+        assert.equal(1200 + 4 * 2000, house:grants("order " .. order).refund_owed)
+        house:as { guest = "bob" }:grants(("change-date %s 1"):format(second))
+        house:grants(("pay %s --method card"):format(second))
+        house:grants "cancel-orders 1"
+        assert.same({ "cancelled", 0, 0, 4 * 2800 }, money(house, second))
+    end)
+
     it("does not count a difference as paid or refunded elsewhere", function()
         local house, ann = new_house()
         local order = house:grants("book 1 ann A3").order
