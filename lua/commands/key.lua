@@ -70,12 +70,23 @@ function actions.create(tx, req)
             hint = ("key revoke %s"):format(req.name) }
     end
     local secret, sha = tx:new_secret()
-    record.created = tx.now
+    record.created, record.created_by = tx.now, tx.user.name ~= "" and tx.user.name or nil
     tx:set(PREFIX .. sha, record)
     audit.record(tx, "key", "created", req.name,
         req.staff_role and { staff_role = req.staff_role } or { access = record.access })
-    record.created, record.key = nil, secret
+    record.created, record.created_by, record.key = nil, nil, secret
     return shown(record)
+end
+
+--- Returns the response of `key revoke`. It lists the keys that were created with the revoked key, because their
+--- creator has seen their secrets. They are not revoked, so that staff are not locked out during a performance.
+local function revoked(tx, name)
+    local created = json.list {}
+    each(tx, function(_, record)
+        if record.created_by == "key:" .. name and may_manage(tx, record) then created[#created + 1] = record.name end
+    end)
+    table.sort(created)
+    return { name = name, revoked = true, created_keys = created[1] and created or nil }
 end
 
 --- Implements `key revoke`, which deletes an API key by name.
@@ -86,7 +97,7 @@ function actions.revoke(tx, req)
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
     audit.record(tx, "key", "revoked", req.name)
-    return { name = req.name, revoked = true }
+    return revoked(tx, req.name)
 end
 
 --- Implements `key list`, which returns the API keys that the user may manage, sorted by name.
@@ -105,7 +116,8 @@ return {
         summary = "Create, list and revoke API keys",
         example = "key create shop",
         description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
-            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node.
+            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node. Keys
+            that were created with the revoked key keep working, and the response lists them in `created_keys`.
 
             A manager can list, create and revoke only keys that have a staff role.]],
         args = {
@@ -127,7 +139,7 @@ return {
         again = function(tx, req) -- A repeated request does not get the secret again.
             if req.action == "list" then return actions.list(tx) end
             if req.action == "create" then return shown(requested(req)) end
-            return { name = req.name, revoked = true }
+            return revoked(tx, req.name)
         end,
     },
 }

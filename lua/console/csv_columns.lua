@@ -63,7 +63,8 @@ local LAYOUTS = {
     ["set-code"] = { layout(CODE_NAMES .. " index") },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
         .. " current_rules first_held_at index judged policy") },
-    key = { layout("name access created staff_role", "created"), layout("name access index key staff_role", "access") },
+    key = { layout("name access created staff_role created_by", "created"),
+        layout("name access index key staff_role", "access") },
     policies = { layout "version name active author bytes files restored sha256 time index" },
     plugins = { layout "name version enabled revision author time summary sha256" },
     plugin = { PLUGIN_DETAILS, PLUGIN_CHANGE },

@@ -169,6 +169,7 @@ object("Key", "An API key.", {
     { "staff_role?", "StaffRole", "Its staff role." },
     { "key?", "string", "The secret. It is returned only once, by `key create`." },
     { "created?", "time", "When it was created. Only from `key list`." },
+    { "created_by?", "string", "The user who created it, such as `key:mara`. Only from `key list`." },
     INDEX,
 })
 
@@ -184,7 +185,9 @@ object("AuditEntry", "One change in the audit trail.", {
 })
 
 object("KeyRevoked", "The result of revoking an API key.", {
-    { "name", "string", "The key's name." }, { "revoked", "true", "The key no longer works." }, INDEX,
+    { "name", "string", "The key's name." }, { "revoked", "true", "The key no longer works." },
+    { "created_keys?", "string[]", "The names of the keys that were created with this key, if any. They still work." },
+    INDEX,
 })
 
 object("Readiness", "Whether a node should receive requests.", {
