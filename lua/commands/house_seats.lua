@@ -7,11 +7,11 @@ local function house_seats() return require "engine.house_seats" end
 local LEVEL_WITH_HOUSE_SEATS = 3
 
 --- Returns the events that a request applies to: all dates of the event's production, or only the event itself if it
---- has no production or `--one-date` is given.
+--- has no production or `--one-date` is given. In the first case, it also returns the production.
 local function run_of(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
-    return production and productions.events(tx, production.id) or { req.event }
+    return production and productions.events(tx, production.id) or { req.event }, production
 end
 
 --- Returns the labels of the request's seats. Rejects standing places and seats of other events.
@@ -36,8 +36,10 @@ local function keep(tx, req)
             hint = "add --release, such as --release 2h, or use block for seats that stay off sale" }
     end
     local labels, response = labels_of(req), { dates = 0, count = 0, skipped = json.list() }
-    for _, event in ipairs(run_of(tx, req)) do
-        if event.starts_at and event.starts_at - req.release > tx.now and not event.attributes.cancelled then
+    local events, production = run_of(tx, req)
+    if production then house_seats().set_for_run(tx, production.id, labels, req.release) end
+    for _, event in ipairs(events) do
+        if house_seats().can_keep(tx, event, req.release) then
             local skipped = house_seats().keep(tx, event, labels, req.release)
             response.dates, response.count = response.dates + 1, response.count + #labels - #skipped
             if #skipped > 0 then table.insert(response.skipped, { event = event.id, seats = json.list(skipped) }) end
@@ -52,9 +54,11 @@ end
 
 --- Implements `release-house-seats`, which puts house seats on sale before their release time.
 local function release(tx, req)
-    local chosen, response = {}, { dates = 0, count = 0, skipped = json.list() }
-    for _, label in ipairs(labels_of(req)) do chosen[label] = true end
-    for _, event in ipairs(run_of(tx, req)) do
+    local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
+    for _, label in ipairs(labels) do chosen[label] = true end
+    local events, production = run_of(tx, req)
+    if production then house_seats().set_for_run(tx, production.id, labels, nil) end
+    for _, event in ipairs(events) do
         local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)
         response.dates, response.count = response.dates + math.min(count, 1), response.count + count
     end
@@ -82,8 +86,8 @@ return {
         summary = "Keep seats off sale for a whole run, until shortly before each date",
         example = "keep-house-seats 1 A1 A2 --release 2h",
         description = [[Blocks seats at every date of the event's production, and puts them on sale automatically a set
-            time before each date starts. Seats that are already taken at a date are skipped and listed. Repeat the
-            command to change the release time, or to include dates that were added later.
+            time before each date starts. Seats that are already taken at a date are skipped and listed. Dates that
+            are added later get the same house seats. Repeat the command to change the release time.
 
             Seats that are held back in this way are called house seats. To sell a house seat without releasing it
             first, use `sell --unblock` or `reserve --unblock`.]],
@@ -105,8 +109,8 @@ return {
         since = "0.3.0", response = "HouseSeatsChanged",
         summary = "Put the house seats of a whole run on sale now",
         example = "release-house-seats 1 A1 A2",
-        description = [[Unblocks house seats at every date of the event's production. Seats that are blocked for another
-            reason stay blocked.]],
+        description = [[Unblocks house seats at every date of the event's production. Dates that are added later no
+            longer get these house seats. Seats that are blocked for another reason stay blocked.]],
         args = { EVENT, { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" } },
         options = { ONE_DATE },
         errors = {

@@ -2,6 +2,7 @@
 local audit = require "engine.audit"
 local code_data = require "engine.code_data"
 local date_patterns = require "engine.date_patterns"
+local house_seats = require "engine.house_seats"
 local pictures = require "engine.pictures"
 local price_lists = require "engine.price_lists"
 local productions = require "engine.productions"
@@ -226,6 +227,7 @@ local function remove_production(tx, req)
         tx:event_remove(event)
     end
     if production.picture then pictures.delete(tx, production.picture) end
+    house_seats.set_for_run(tx, production.id, {})
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }
@@ -271,6 +273,7 @@ local function add_dates(tx, req)
         events[i], taken[start] = create_date(tx, production, start), true
     end
     productions.save(tx, production)
+    house_seats.keep_at_new_dates(tx, production.id, events)
     audit.record(tx, "date", "created", production.id,
         { count = #events, first = events[1].attributes.start, last = events[#events].attributes.start })
     return added_dates(tx, production.id, events)
@@ -378,7 +381,7 @@ return {
         description = [[Creates an event for each date. If any date is invalid, no events are created. Times are local
             times in the production's time zone, so 19:30 stays 19:30 when the clocks change. A time that is skipped by
             a daylight saving change is rejected, and a time that occurs twice means its first occurrence. `--dry-run`
-            shows the dates.
+            shows the dates. `add-dates ID @FILE` reads a list with one date and time on each line.
 
             The events get the IDs `ID-1`, `ID-2` and so on. Reschedule an event with `set-event --merge`, and cancel it
             with `cancel-event`.]],

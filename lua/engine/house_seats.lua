@@ -2,9 +2,11 @@
 ---
 --- The internal key `house/EVENT` maps the label of each house seat to that lead time in milliseconds. The time is
 --- relative, so the release moves if the event is rescheduled. A seat stops being a house seat when it is unblocked.
+--- `house-run/PRODUCTION` has the same form, and holds the house seats that new dates of a production get.
 local M = {}
 
 local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
+local RUN_PREFIX = "\1house-run/"
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
 local EVENTS_PER_TICK = 16 -- Each release may serve a waiting list in the same transaction.
@@ -49,6 +51,43 @@ function M.keep(tx, event, labels, before_ms)
     if #free > 0 then tx:block(free, REASON) end
     save(tx, event, seats)
     return skipped
+end
+
+--- Returns whether an event starts late enough for seats to be kept until `before_ms` before its start.
+---@param tx Tx
+---@param event Event
+---@param before_ms integer
+---@return boolean
+function M.can_keep(tx, event, before_ms)
+    return event.starts_at ~= nil and event.starts_at - before_ms > tx.now and not event.attributes.cancelled
+end
+
+--- Changes which house seats the new dates of a production get.
+---@param tx Tx
+---@param production_id string
+---@param labels string[] The seats to change. An empty list removes all of them.
+---@param before_ms? integer How long before the start the seats are released. Nil removes the seats.
+function M.set_for_run(tx, production_id, labels, before_ms)
+    local seats = labels[1] and tx:get(RUN_PREFIX .. production_id) or {}
+    for _, label in ipairs(labels) do seats[label] = before_ms end
+    tx:set(RUN_PREFIX .. production_id, next(seats) and seats or nil)
+end
+
+--- Blocks a production's house seats at its new dates, except where their release time has passed.
+---@param tx Tx
+---@param production_id string
+---@param events Event[]
+function M.keep_at_new_dates(tx, production_id, events)
+    local labels_by_time = {}
+    for label, before_ms in pairs(tx:get(RUN_PREFIX .. production_id) or {}) do
+        labels_by_time[before_ms] = labels_by_time[before_ms] or {}
+        table.insert(labels_by_time[before_ms], label)
+    end
+    for before_ms, labels in pairs(labels_by_time) do
+        for _, event in ipairs(events) do
+            if M.can_keep(tx, event, before_ms) then M.keep(tx, event, labels, before_ms) end
+        end
+    end
 end
 
 --- Unblocks the event's house seats for which `is_chosen` returns true, and returns how many it unblocked.

@@ -54,6 +54,23 @@ describe("house seats", function()
         assert.same({ A1 = "booked", A2 = "blocked" }, h:grants("seats hamlet-1").taken)
     end)
 
+    it("are kept at dates that are added later, until they are released for the whole run", function()
+        local h = house()
+        h:play [[keep-house-seats hamlet-1 A1..A3 --release 2h
+            keep-house-seats hamlet-1 A2 --release 3d
+            keep-house-seats hamlet-1 A4 --release 2h --one-date
+            release-house-seats hamlet-1 A1 --one-date
+            release-house-seats hamlet-1 A3
+            add-dates hamlet '2026-01-03 14:00' '2026-01-09 19:00']]
+        assert.same({ A1 = "blocked" }, h:grants("seats hamlet-4").taken)
+        assert.same({ A1 = "blocked", A2 = "blocked" }, h:grants("seats hamlet-5").taken)
+        h:at "2026-01-06 19:00"
+        assert.same({ A1 = "blocked" }, h:grants("seats hamlet-5").taken)
+        h:grants "release-house-seats hamlet-1"
+        h:grants "add-dates hamlet '2026-01-20 19:00'"
+        assert.same({}, h:grants("seats hamlet-6").taken)
+    end)
+
     it("need a release time that is still ahead", function()
         local h = house()
         h:refuses("keep-house-seats hamlet-1 A1", { code = "BADARG" })
