@@ -104,13 +104,25 @@ local function expand_pattern(req, texts)
     end
 end
 
+--- Returns the dates that a request lists. An argument may have one date on each line, as when it is read from a file.
+--- The spaces, tab or comma before a time become one space, and an hour of one digit gets a leading zero.
+local function listed_dates(arguments)
+    local texts = {}
+    for line in table.concat(arguments, "\n"):gsub("\u{a0}", " "):gmatch "%S[^\r\n]*" do
+        texts[#texts + 1] = line:match "^.*%S":gsub("^([%d-]+)[%s,;]+(%d%d?):", function(day, hour)
+            return ("%s %02d:"):format(day, tonumber(hour))
+        end)
+    end
+    return texts
+end
+
 --- Returns the start times that a request lists or describes, in ascending order.
 ---@param req { dates: string[], from?: string, to?: string, days?: string[], times?: string[], except?: string[] }
 ---@param zone string
 ---@param limit integer More dates than this are rejected with LIMIT.
 ---@return integer[] starts
 function M.starts(req, zone, limit)
-    local texts, starts = table.move(req.dates, 1, #req.dates, 1, {}), {}
+    local texts, starts = listed_dates(req.dates), {}
     if req.from or req.to or req.days or req.times or req.except then expand_pattern(req, texts) end
     if #texts == 0 then reject("list dates, or give --from, --to, --days and --times", "there are no dates to add") end
     if #texts > limit then

@@ -86,6 +86,9 @@ local function media_type_of(bytes)
     reject("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
 end
 
+--- Decodes base64 that may contain line breaks, or returns nil.
+local function decode_base64(text) return crypto.from_base64(text) or crypto.from_base64((text:gsub("[\r\n]", ""))) end
+
 local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, number) end
 
 --- Stores a picture, hidden from guests, and returns its name.
@@ -95,7 +98,7 @@ local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, 
 ---@return string name
 function M.store(tx, owner, source)
     local encoded_at = source:sub(1, 100):match "^data:[^,]*;base64,()"
-    local bytes = encoded_at and (crypto.from_base64(source:sub(encoded_at)) or "") or source
+    local bytes = encoded_at and (decode_base64(source:sub(encoded_at)) or "") or source
     local record = { type = media_type_of(bytes), parts = (#bytes - 1) // PART_BYTES + 1 }
     local name = ("%s.%s"):format(owner, crypto.hex(crypto.sha256(bytes):sub(1, 8)))
     for i = 1, record.parts do

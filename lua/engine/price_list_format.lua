@@ -91,11 +91,13 @@ local function read_percent(path, value)
     return number
 end
 
+--- Returns an optional count that is given as a number, or as text of digits.
 local function read_count(path, value)
-    if value ~= nil and (math.type(value) ~= "integer" or value < 1 or value > AMOUNT_MAX) then
-        reject(path, "must be a whole number, 1 or more")
-    end
-    return value
+    if value == nil then return nil end
+    local count = type(value) == "string" and tonumber(value:match "^%d+$" or "") or value
+    count = type(count) == "number" and math.tointeger(count)
+    if not count or count < 1 or count > AMOUNT_MAX then reject(path, "must be a whole number, 1 or more") end
+    return count
 end
 
 --- Validates the `amount` or `percent` of a fee or a promotion code. Returns a table with that field and with `per`,
@@ -194,7 +196,10 @@ local function read_code(path, entry, currency)
     spec.unlimited = spec.uses == nil or nil
     spec.per_customer = read_count(path .. ".per_customer", entry.per_customer)
     local valid, problem = code_data.read(name, spec)
-    if not valid then reject(spec.from and spec.to and path .. ".to" or path, "%s", problem) end
+    if not valid then
+        local field = problem:match "^(%l+) must be a time" or spec.from and spec.to and "to"
+        reject(field and child_path(path, field) or path, "%s", problem)
+    end
     return { code = name, spec = valid }
 end
 
@@ -217,10 +222,8 @@ local LIST_FIELDS = { name = true, currency = true, prices = true, types = true,
 function M.read(text)
     local given = json.decode(text)
     check_object("", given, LIST_FIELDS)
-    local currency = given.currency
-    if type(currency) ~= "string" or not currency:find "^%u%u%u$" then
-        reject("currency", 'must be an ISO 4217 code such as "EUR"')
-    end
+    local currency = type(given.currency) == "string" and given.currency:upper():match "^%s*(%u%u%u)%s*$"
+        or reject("currency", 'must be an ISO 4217 code such as "EUR"')
     local function entries(field, count_max, read)
         return read_list(field, given[field], count_max, function(path, entry) return read(path, entry, currency) end)
     end

@@ -7,6 +7,25 @@ local stream = require "spec.support.stream"
 
 local PNG = "\137PNG\r\n\26\n\0\0\0\rIHDR\0\0\0\1\0\0\0\1" .. ("\255\254\253\0"):rep(20000) .. "\0\0\0\0IEND\174B`\130"
 
+describe("--picture @FILE", function()
+    it("reads PNG, JPEG and WebP files", function()
+        local c = cluster.new { n = 1 }
+        finally(function() c:close() end)
+        c:must(1, "add-chart", "hall", "A 1-4")
+        c:must(1, "add-production", "play", "--title", "Play", "--chart", "hall", "--currency", "EUR", "--zone", "UTC")
+        local path = c.dir .. "/picture"
+        for media_type, bytes in pairs { ["image/png"] = PNG,
+            ["image/jpeg"] = "\255\216\255\192\0\8\8\0\2\0\2\0\255\217",
+            ["image/webp"] = "RIFF\22\0\0\0WEBPVP8 \10\0\0\0\0\0\0\157\1\42\2\0\2\0" } do
+            cluster.write(path, bytes)
+            local status, _, problem = c:run("set-production", "play", "--picture", "@" .. path)
+            assert.equal(0, status, problem)
+            assert.is_true(("data:%s;base64,%s"):format(media_type, crypto.base64(bytes))
+                == c:must(1, "production", "play", "--picture-data").picture_data)
+        end
+    end)
+end)
+
 describe("a production", function()
     local c, port, web, manager
 

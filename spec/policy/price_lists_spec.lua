@@ -81,6 +81,7 @@ describe("a price list", function()
             ["taxes[1].text"] = function(d) d.taxes[1].text = "Service" end,
             ["codes[1].uses"] = function(d) d.codes[1].uses = 0 end,
             ["codes[1].to"] = function(d) d.codes[1].from, d.codes[1].to = "2026-02-01", "2026-01-01" end,
+            ["codes[1].from"] = function(d) d.codes[1].from, d.codes[1].to = "01/02/2026", "2026-03-01" end,
             currency = function(d) d.currency = "euro" end,
             fee = function(d) d.fee = {} end,
         } do
@@ -90,6 +91,12 @@ describe("a price list", function()
             assert.same({ "BADARG", field }, { rejection.code, rejection.field })
         end
         assert.same(before, h:grants "price-list evening".definition)
+    end)
+
+    it("accepts a currency in lower case, and counts that are written as text or with a point", function()
+        local stored = house():grants { "set-price-list", "typed", [[{"currency":" eur","prices":{"default":"5"},
+            "codes":[{"code":"A","percent":5,"uses":"100","per_customer":2.0}]}]] }.definition
+        assert.same({ "EUR", 100, 2 }, { stored.currency, stored.codes[1].uses, stored.codes[1].per_customer })
     end)
 
     it("stores or rejects any combination of values without a script error", function()

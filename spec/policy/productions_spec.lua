@@ -54,6 +54,16 @@ describe("add-dates", function()
             berlin "2026-05-04 19:30", time.ms "2026-10-25 00:30" }, column(dates, "starts_at"))
     end)
 
+    it("reads a list with one date on each line, as people type and paste it", function()
+        local h = house()
+        local dates = h:grants { "add-dates", "hamlet",
+            "2026-05-13 19:30\r\n\r\n  2026-05-14\t9:05 \r2026-05-15\u{a0}19:30\n2026-05-16,  19:30\n" }.dates
+        assert.same({ berlin "2026-05-13 19:30", berlin "2026-05-14 09:05", berlin "2026-05-15 19:30",
+            berlin "2026-05-16 19:30" }, column(dates, "starts_at"))
+        assert.matches("'06/05/2026 19:30' is not a date",
+            select(2, h:run { "add-dates", "hamlet", "2026-06-04 19:30\n06/05/2026 19:30" }).message)
+    end)
+
     it("adds nothing if one date is rejected", function()
         local h = house()
         for arguments, code in pairs {
@@ -236,6 +246,11 @@ describe("a picture", function()
                 h:grants(("production copy%d --picture-data"):format(count)).picture_data)
         end
         assert.is_nil(h:grants "production hamlet".picture)
+    end)
+
+    it("may be a data: URL with line breaks, as the program base64 prints it", function()
+        local lines = crypto.base64(png(2)):gsub(("."):rep(20), "%0\r\n")
+        house():grants { "set-production", "hamlet", "--picture", "data:;base64," .. lines .. "\n" }
     end)
 
     it("is rejected if it has another format, is cut short or is too large", function()

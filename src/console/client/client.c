@@ -88,13 +88,22 @@ static bool is_workbook(struct span bytes)
            memmem(bytes.data, bytes.len, "content.xml", 11) != NULL;
 }
 
-/* Reads a file for use as an argument. With TEXT_REFUSE_LEGACY, a binary spreadsheet is converted
- * to a base64 `data:` URL. */
+/* Returns true if the bytes start like a PNG, JPEG or WebP file. */
+static bool is_picture(struct span bytes)
+{
+    return bytes.len >= 12 &&
+           (memcmp(bytes.data, "\x89PNG", 4) == 0 || memcmp(bytes.data, "\xff\xd8\xff", 3) == 0 ||
+            (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
+}
+
+/* Reads a file for use as an argument. With TEXT_REFUSE_LEGACY, a binary spreadsheet or a picture
+ * is converted to a base64 `data:` URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
     int code = text_read(in, name, legacy, out, e);
-    if (code != 0 || legacy != TEXT_REFUSE_LEGACY || !is_workbook(buf_span(out))) {
+    if (code != 0 || legacy != TEXT_REFUSE_LEGACY ||
+        !(is_workbook(buf_span(out)) || is_picture(buf_span(out)))) {
         return code;
     }
     struct buf url = BUF_INIT;

@@ -113,8 +113,8 @@ uint64_t client_now_ms(void);
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
 /* Reads a file like text_read(). If `legacy` is TEXT_REFUSE_LEGACY, the result must be UTF-8, so a
- * binary spreadsheet (.xlsx, .ods) is returned as a base64 `data:` URL. `add-chart` accepts such a
- * URL as a seating plan. */
+ * binary spreadsheet (.xlsx, .ods) or a picture is returned as a base64 `data:` URL. `add-chart`
+ * and `--picture` accept such a URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
 /* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and
