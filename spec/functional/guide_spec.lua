@@ -20,6 +20,7 @@ local PAGES = {
     { "guides/prices", 8 },
     { "guides/price-lists", 4 },
     { "guides/scripts", 2, manual.CINEMA },
+    { "guides/season", 11 },
     { "guides/test-policy", 7 },
     { "guides/waiting-list", 12 },
     { "guides/write-policy", 10, manual.CINEMA },
