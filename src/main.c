@@ -141,6 +141,8 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     const struct console_options co = {
         .addresses = (const char *const *)addresses,
         .profile = profile,
+        .file = o->file,
+        .authority = o->authority,
         .user = o->user,
         .password = password,
         .format = o->format,

@@ -1,6 +1,7 @@
 --- Tests TLS from the client's side. curl, redis-cli and usher must trust a node once they have its CA certificate, and
 --- certificates must be replaceable while the node runs.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local process = require "spec.support.process"
 local json = require "cjson"
 local socket = require "socket"
@@ -91,6 +92,47 @@ describe("a cluster with automatic certificates", function()
             "-w", "json", "-c", "whoami")
         assert.equal(0, status, err)
         assert.matches('"access"', out)
+    end)
+end)
+
+describe("the child processes of usher", function()
+    local c, ca
+    local function usher(...) return run(cluster.usher, "--file", c.config, "--config", "secure", "-w", "json", ...) end
+
+    setup(function()
+        c = cluster.new { start = false, profile = ('secret = %q, tls = { plain = "nobody" }'):format(SECRET) }
+        cluster.write(c.config, (files.read(c.config):gsub("default =", "secure =")))
+        for i = 1, 3 do c:start(i, "--config", "secure") end
+        process.wait_for("the cluster is ready", 30, function() return usher("events", "--linearizable") == 0 end)
+        ca = c.dir .. "/ca.pem"
+        cluster.write(ca, (select(2, run(cluster.usher, "tls", "ca", "--file", c.config, "--config", "secure"))))
+    end)
+    teardown(function() c:close() end)
+
+    it("trust the CA of the console that runs `policy deploy`", function()
+        cluster.write(c.dir .. "/policy.lua", "return policy {}")
+        local by_ca, by_profile = { "--at", c:addresses(), "--ca", ca }, { "--file", c.config, "--config", "secure" }
+        for _, options in ipairs { by_ca, by_profile } do
+            local status, _, err = run(cluster.usher, "console", "-c", ("policy deploy %s/policy.lua"):format(c.dir),
+                table.unpack(options))
+            assert.equal(0, status, err)
+        end
+    end)
+
+    it("trust the CA of the node that is rebuilt", function()
+        local function voter_id()
+            local status, out = usher "nodes"
+            for _, member in ipairs(status == 0 and json.decode(out) or {}) do
+                if member.address == c.nodes[3].address and member.role == "voter" then return member.id end
+            end
+        end
+        local old = process.wait_for("the node is a voter", 30, voter_id)
+        c:stop(3)
+        c:start(3, "--config", "secure", "--rebuild")
+        process.wait_for("the node is a voter with a new ID", 60, function()
+            assert.is_nil(c.nodes[3].process:output():match "cannot verify the certificate")
+            return (voter_id() or old) ~= old
+        end)
     end)
 end)
 

@@ -17,9 +17,12 @@
 
 struct console_options {
     const char *const *addresses; /* NULL-terminated list of node addresses. */
-    const char *profile;          /* Profile name to show in the prompt, or NULL. */
+    const char *profile;          /* Profile name, shown in the prompt, or NULL. */
     const char *user, *password;  /* Credentials, or NULL for none. */
     const char *format;           /* Output format from -w, or NULL for a table. */
+    /* The values of --file and --ca, or NULL. Child processes need them and `profile` to trust the
+     * same CA. */
+    const char *file, *authority;
     /* NULL-terminated lines from -c, or NULL to read standard input. */
     const char *const *commands;
     const volatile sig_atomic_t *stop; /* Optional flag that becomes nonzero when the node stops. */

@@ -100,6 +100,15 @@ int options_move_after_command(int argc, char **argv)
     return n;
 }
 
+size_t options_append(char **argv, size_t count, const char *name, const char *value)
+{
+    if (value != NULL) {
+        argv[count++] = (char *)(uintptr_t)name;
+        argv[count++] = (char *)(uintptr_t)value;
+    }
+    return count;
+}
+
 /* ---- Usage texts ---- */
 
 /* The usage of each subcommand, in the order of `usher --help`. A usage error prints only the lines

@@ -39,6 +39,10 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
  * after it. Returns the number of arguments moved, or -1 if no command follows them. */
 int options_move_after_command(int argc, char **argv);
 
+/* Appends an option and its value to the `count` arguments of a child process, unless `value` is
+ * NULL. Returns the new count. */
+size_t options_append(char **argv, size_t count, const char *name, const char *value);
+
 void usage_print(FILE *out);
 /* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand. In that
  * case, `word` may still name a command of the cluster. */

@@ -44,6 +44,8 @@ struct rebuild_options {
     const char *const *nodes; /* NULL-terminated addresses of the profile's nodes. */
     const char *user;         /* User name or NULL. The password is in $USHER_PASSWORD. */
     const char *program;      /* The argv[0] for child processes. */
+    /* The values of --file and --config, or NULL. They select the CA that a TLS client trusts. */
+    const char *file, *profile;
 };
 
 /* Moves the data directory aside before the node starts, and prints its new name. A missing or

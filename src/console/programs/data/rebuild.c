@@ -33,6 +33,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "console/programs/program.h"
 #include "raftio/env_uv/env_uv.h"
 #include "raftio/journal/opening/journal_inspect.h"
 
@@ -119,23 +120,19 @@ int rebuild_prepare(const struct rebuild_options *o, struct error *e)
 /* ---- Rejoining the cluster ---- */
 
 struct join {
-    char *address, *others, *user, *program;
+    char *address, *others, *user, *program, *file, *profile;
 };
 
 /* Runs `usher replace-node` for this node's address as a child process. Returns its exit status, or
  * -1. */
 static int run_replace_node(const struct join *j)
 {
-    char *argv[] = { j->program,
-                     (char *)(uintptr_t) "replace-node",
-                     j->address,
-                     j->address,
-                     (char *)(uintptr_t) "--yes",
-                     (char *)(uintptr_t) "--at",
-                     j->others,
-                     j->user != NULL ? (char *)(uintptr_t) "--user" : NULL,
-                     j->user,
-                     NULL };
+    char *argv[14] = { j->program, (char *)(uintptr_t) "replace-node", j->address, j->address,
+                       (char *)(uintptr_t) "--yes" };
+    size_t n = options_append(argv, 5, "--at", j->others);
+    n = options_append(argv, n, "--user", j->user);
+    n = options_append(argv, n, "--file", j->file);
+    (void)options_append(argv, n, "--config", j->profile);
     posix_spawn_file_actions_t files;
     pid_t pid;
     int status = 0;
@@ -179,11 +176,16 @@ static void *join_main(void *arg)
     mem_free(j->others);
     mem_free(j->user);
     mem_free(j->program);
+    mem_free(j->file);
+    mem_free(j->profile);
     mem_free(j);
     return NULL;
 }
 
-static char *copy_text(const char *text) { return mem_strndup(text, strlen(text)); }
+static char *copy_text(const char *text)
+{
+    return text != NULL ? mem_strndup(text, strlen(text)) : NULL;
+}
 
 /* Starts a background thread that runs `replace-node` on the other nodes, so that the emptied node
  * becomes a member again. */
@@ -201,7 +203,9 @@ void rebuild_join(const struct rebuild_options *o)
     buf_put_u8(&others, 0);
     *j = (struct join){ .address = copy_text(o->address),
                         .others = (char *)others.data,
-                        .user = o->user != NULL ? copy_text(o->user) : NULL,
+                        .user = copy_text(o->user),
+                        .file = copy_text(o->file),
+                        .profile = copy_text(o->profile),
                         .program = copy_text(o->program) };
     if (pthread_create(&thread, NULL, join_main, j) == 0) {
         (void)pthread_detach(thread);

@@ -468,6 +468,7 @@ static int run_demo(struct demo *d)
     if (code == 0) {
         const struct console_options co = { .addresses = (const char *const *)d->config.nodes,
                                             .profile = d->config.profile,
+                                            .file = d->config.file,
                                             .user = d->user,
                                             .password = d->password };
         print_greeting(d);

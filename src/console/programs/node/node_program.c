@@ -22,6 +22,7 @@ struct console_thread {
     pthread_t thread;
     char address[300], profile[128];
     const char *user; /* User name, or NULL for none. */
+    const char *file; /* The value of --file, or NULL. */
     char *password;
     volatile sig_atomic_t stop;
 };
@@ -33,6 +34,7 @@ static void *run_console(void *arg)
     const char *addresses[] = { t->address, NULL };
     const struct console_options co = { .addresses = addresses,
                                         .profile = t->profile,
+                                        .file = t->file,
                                         .user = t->user,
                                         .password = t->password,
                                         .stop = &t->stop,
@@ -62,6 +64,7 @@ static int choose_console(const struct program_options *o, const struct config *
         *want = false;
     }
     t->user = o->user;
+    t->file = o->file;
     return *want ? password_get(o->user, &t->password, e) : 0;
 }
 
@@ -96,6 +99,8 @@ static int run_node(const struct program_options *o, const struct config *config
                                         .address = address,
                                         .nodes = (const char *const *)config->nodes,
                                         .user = o->user,
+                                        .file = o->file,
+                                        .profile = o->profile,
                                         .program = "usher" };
     struct node *node;
     error_clear(&e);

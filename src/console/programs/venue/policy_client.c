@@ -28,6 +28,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "console/client/client.h"
+#include "console/client/client_tls.h"
+#include "console/programs/program.h"
 #include "console/programs/venue/venue_programs.h"
 #include "console/terminal/render.h"
 #include "policy/engine/bundles/bundle_files.h"
@@ -710,8 +712,8 @@ static bool is_policy_line(size_t n, char **words)
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];
-    char *words[72] = { NULL };
-    static char at[] = "--at", format[] = "-w", user[] = "--user", program[] = "usher";
+    char *words[74] = { NULL };
+    static char program[] = "usher";
     if (line.len >= sizeof text) {
         return false;
     }
@@ -725,21 +727,19 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
     n++;
     size_t len = 0;
     for (const char *const *a = o->addresses; *a != NULL && len < sizeof addresses; a++) {
-        len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s", len > 0 ? "," : "",
-                                *a);
+        /* Without the scheme, the child would use TLS only if the node required it. */
+        bool tls;
+        const char *address = client_tls_address(*a, &tls);
+        len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",
+                                len > 0 ? "," : "", tls ? "rediss://" : "", tls ? address : *a);
     }
-    bool local = policy_is_local(1, words + 2) && !folder_is_command(words[1], words[2]);
-    if (!local) {
-        words[n++] = at;
-        words[n++] = addresses;
-    }
-    if (!local && o->format != NULL) {
-        words[n++] = format;
-        words[n++] = (char *)(uintptr_t)o->format;
-    }
-    if (!local && o->user != NULL) {
-        words[n++] = user;
-        words[n++] = (char *)(uintptr_t)o->user;
+    if (!policy_is_local(1, words + 2) || folder_is_command(words[1], words[2])) {
+        n = options_append(words, n, "--at", addresses);
+        n = options_append(words, n, "-w", o->format);
+        n = options_append(words, n, "--user", o->user);
+        n = options_append(words, n, "--ca", o->authority);
+        n = options_append(words, n, "--file", o->file);
+        (void)options_append(words, n, "--config", o->profile);
     }
     (void)fflush(stdout);
     *status = spawn_self(words, false);
