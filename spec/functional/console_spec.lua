@@ -191,7 +191,10 @@ describe("the console and `usher run`", function()
     it("reports UNKNOWN and how to retry when the outcome of a command is not known", function()
         local lone = cluster.new { n = 1 }
         local taken = 0
-        local peer = silent.listen(function() taken = taken + 1 end)
+        local peer = silent.listen(function(bytes, link)
+            taken = taken + 1
+            if bytes:find "snapshot" then link:write '*2\r\n$4\r\nnode\r\n$0\r\n\r\n' end -- Announces a node command.
+        end)
         finally(function()
             peer.close()
             lone:close()
@@ -203,13 +206,16 @@ describe("the console and `usher run`", function()
                 { out = out, env = { USHER_ADDR = peer.address } })
         end
         local named, unnamed = book("A1", "--request", "mine"), book("A2")
-        process.wait_for("both requests arrive", 20, function() return taken == 2 end)
+        local node_command = process.start({ cluster.usher, "snapshot" },
+            { out = lone.dir .. "/snapshot.out", env = { USHER_ADDR = peer.address } })
+        process.wait_for("all requests arrive", 20, function() return taken == 3 end)
         peer.close()
-        for _, one in ipairs { named, unnamed } do
+        for _, one in ipairs { named, unnamed, node_command } do
             assert.equal(1, one:wait(50))
             assert.truthy(("\n" .. one:output()):find("\nUNKNOWN the outcome of the request is unknown: "),
             one:output())
         end
+        assert.matches("check whether it took effect", node_command:output())
         assert.truthy(named:output():find("retry with --request mine", 1, true), named:output())
         local id = unnamed:output():match("retry with %-%-request (%x+)")
         local again = { lone:run("book", "1", "ann", "A2", "--request", id) }

@@ -3,9 +3,9 @@ local uv = require "luv"
 
 local M = {}
 
---- Starts the fake node, which calls `on_command` with the bytes of each command. It works only while the spec waits in
---- process.run or a similar function.
----@param on_command fun(bytes: string)
+--- Starts the fake node, which calls `on_command` with the bytes of each command and its connection. It works only
+--- while the spec waits in process.run or a similar function.
+---@param on_command fun(bytes: string, link: userdata)
 function M.listen(on_command)
     local peer, links = assert(uv.new_tcp()), {}
     assert(peer:bind("127.0.0.1", 0))
@@ -17,7 +17,7 @@ function M.listen(on_command)
             if bytes and bytes:find("PING", 1, true) then
                 link:write("+PONG\r\n")
             elseif bytes then
-                on_command(bytes)
+                on_command(bytes, link)
             end
         end)
     end)

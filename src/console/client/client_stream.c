@@ -415,7 +415,6 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
     while (true) {
         redisReply *r = next_reply(c, &w, e);
         if (r == NULL) {
-            *final = false;
             /* Treat a timeout as a lost connection, so that another node is tried. */
             if (e->code == ERR_UNKNOWN) {
                 e->code = ERR_IO;
