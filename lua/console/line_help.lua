@@ -122,9 +122,9 @@ local function usage_parts(definition)
 end
 
 --- Examines the first `count` words of a command line. Returns the number of positional arguments, the set of options
---- used, and the definition of a final option that still needs its value (or nil).
+--- used, the definition of a final option that still needs its value (or nil), and the first positional argument.
 local function count_arguments(definition, words, count)
-    local positionals, used, waiting, ended = 0, {}, nil, false
+    local positionals, used, waiting, ended, first = 0, {}, nil, false, nil
     for i = 2, count do
         local word = words[i]
         if waiting then
@@ -132,21 +132,21 @@ local function count_arguments(definition, words, count)
         elseif not ended and word == "--" then
             ended = true
         elseif not ended and word:find("^%-%-.") then
-            local name = word:match("^%-%-([^=]+)")
+            local name = word:match("^%-%-([^=]*)"):gsub("_", "-")
             used[name] = true
             if not word:find("=", 1, true) then
                 for _, argument in ipairs(definition.args) do
-                    if argument.option and argument.name == name and argument.type ~= "bool" then
+                    if argument.option and argument.name:gsub("_", "-") == name and argument.type ~= "bool" then
                         waiting = argument
                     end
                 end
                 if COMMON[name] then waiting = { name = name, option = true, meta = "ID" } end
             end
         else
-            positionals = positionals + 1
+            positionals, first = positionals + 1, first or word
         end
     end
-    return positionals, used, waiting
+    return positionals, used, waiting, first
 end
 
 --- Returns the command's name if the line requests help, as in `hold ?`.
@@ -293,7 +293,7 @@ function M.hint(line)
         parts[#parts + 1] = i <= positionals and not label:find("^%[") and "[" .. label .. "]" or label
     end
     for _, argument in ipairs(definition.args) do
-        if argument.option and (argument.many or not used[argument.name]) then
+        if argument.option and (argument.many or not used[argument.name:gsub("_", "-")]) then
             parts[#parts + 1] = options[argument.name]
         end
     end
@@ -350,23 +350,29 @@ end
 -- ---- Confirmation of dangerous commands ----------------------------------------------------
 
 -- The commands that need confirmation on a terminal, each with a description of its effect. WHAT in the description is
--- replaced by the command's first argument. An optional function returns whether the given words need confirmation.
+-- replaced by the command's first argument. If `option` is set, only that option makes the command dangerous.
 local DANGEROUS = {
-    ["remove-event"] = { "cancel every order of event WHAT and remove it",
-        function(words) for _, w in ipairs(words) do if w == "--cancel-orders" then return true end end end },
+    ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders" },
     forget = { "replace the ID of customer WHAT everywhere and delete the metadata of all their orders" },
     ["remove-node"] = { "remove WHAT from the cluster" },
     ["replace-node"] = { "permanently remove WHAT from the cluster" },
     drain = { "move leadership and clients away from this node" },
 }
 
---- Returns the confirmation prompt for a dangerous command. `danger[1]` describes the command's effect, and the
---- placeholder WHAT in it is replaced by the command's first argument.
+-- The options of those commands that take a value. The shell has no command definitions to look them up in.
+local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
+
+--- Returns the first positional argument of a dangerous command, and the set of its options.
+local function dangerous_arguments(words)
+    local _, used, _, first = count_arguments(DANGEROUS_OPTIONS, words, #words)
+    return first, used
+end
+
+--- Returns the confirmation prompt for a command, or nil if it needs none. `danger` is its entry in DANGEROUS, or nil.
 local function confirmation_prompt(danger, words)
-    local what = "(unspecified)"
-    for i = #words, 2, -1 do
-        if not words[i]:find("^%-") then what = words[i] end
-    end
+    local what, used = dangerous_arguments(words)
+    if not danger or danger.option and not used[danger.option] then return nil end
+    what = what or "(unspecified)"
     return ("This will %s. Continue? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
 end
 
@@ -386,7 +392,7 @@ function M.confirm(line)
             return nil, plain
         end
     end
-    if not danger or own or (danger[2] and not danger[2](words)) then return nil, line end
+    if own then return nil, line end
     return confirmation_prompt(danger, words), line
 end
 
@@ -399,7 +405,6 @@ function M.confirm_words(json_words)
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
     end
-    if not danger or (danger[2] and not danger[2](words)) then return nil end
     return confirmation_prompt(danger, words)
 end
 
@@ -419,7 +424,8 @@ end
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
     if has_argument(words, "--yes") then return nil end
-    if has_argument(words, "--dry-run") or (name == "drain" and words[2] == "off") then return "none" end
+    if has_argument(words, "--dry-run") then return "none" end
+    if name == "drain" and dangerous_arguments(words) == "off" then return "none" end
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 

@@ -443,6 +443,18 @@ describe("line editing help", function()
         assert.is_nil(question)
         assert.equal("forget ann", line)
         assert.is_nil((assist.confirm "hold 1 ann A1"))
+        assert.matches("customer ann ", (assist.confirm "forget --request abc ann"))
+        for typed, expected in pairs {
+            ["remove-event --request abc 5 --cancel-orders"] = "event 5 ",
+            ["remove-event --request=abc --cancel-orders=true 5"] = "event 5 ",
+            ["remove-event --cancel_orders 5"] = "event 5 ",
+            ["remove-node --timeout 5s --force a:1"] = "remove a:1 ",
+            ["forget -ann"] = "customer -ann ",
+            ["forget -- --ann"] = "customer --ann ",
+        } do
+            assert.matches(expected, assist.confirm_words((assist.words(typed))) or "", 1, true)
+        end
+        assert.equal("none", assist.before_words { "drain", "--timeout", "5s", "off" })
     end)
 
     it("keeps no secrets in the history file", function()
