@@ -1,5 +1,6 @@
 -- Tests a real node that runs out of file descriptors, which a single client could cause.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
 
@@ -42,4 +43,16 @@ describe("a node with few file descriptors", function()
         assert.equal("PONG", c:call(1, "PING"))
         for _, client in pairs(crowd) do client:close() end
     end)
+end)
+
+it("a node never lowers its limit on open files", function()
+    local function limits(pid) return files.read(("/proc/%s/limits"):format(pid)):match "open files%s+(%d+)%s+(%d+)" end
+    -- The node raises the limit to at most 65,536, so only a higher hard limit can reveal the mistake.
+    local soft = math.min(70000, tonumber((select(2, limits "self"))) - 1)
+    local c = cluster.new { n = 1, start = false }
+    finally(function() c:close() end)
+    c.nodes[1].process = process.start({ "sh", "-c", ('ulimit -Sn %d; exec "$0" "$@"'):format(soft), cluster.usher,
+        "node", "--id", "0", "--file", c.config, "--no-console" }, { out = c.dir .. "/node.log" })
+    c:ready()
+    assert.is_true(tonumber((limits(c.nodes[1].process.pid))) >= soft)
 end)

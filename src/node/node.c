@@ -292,11 +292,11 @@ static const struct service_events script_events = {
 /* ---- Starting --------------------------------------------------------------------------- */
 
 /* Raises the limit on open files to the hard limit, at most 65536, because each connection needs a
- * descriptor. */
+ * descriptor. A limit that is already higher stays. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < 65536) {
         limit.rlim_cur = limit.rlim_max < 65536 ? limit.rlim_max : 65536;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
