@@ -244,7 +244,7 @@ int command_def_check(const struct command_def *def, struct error *e)
         rc = check_args(def, e);
     }
     if (rc != 0) {
-        error_prefix(e, "command '%s'", def->name);
+        error_prefix(e, "command %s", def->name);
     }
     return rc;
 }

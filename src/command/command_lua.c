@@ -665,12 +665,12 @@ int command_def_from_lua(lua_State *L, int index, int kind, struct command_def *
     if (lua_pcall(L, 2, 0, 0) != LUA_OK) {
         const char *why = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "bad definition";
         rc = error_set(e, ERR_BADARG, "%s", why);
+        error_prefix(e, "command %s", def->name != NULL ? def->name : "without a name");
         lua_pop(L, 1);
     } else {
         rc = command_def_check(def, e);
     }
     if (rc != 0) {
-        error_prefix(e, "command %s", def->name != NULL ? def->name : "without a name");
         command_def_free(def);
         return rc;
     }
