@@ -71,19 +71,19 @@ bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; 
 /* ---- On the background thread ------------------------------------------------------- */
 
 /* Renames PATH to PATH.1, PATH.1 to PATH.2 and so on, keeping APPEND_FILES_KEPT old files. */
-static int rotate_files(const struct file_queue *q, const char *path)
+static int rotate_files(const struct file_queue *q, const char *path, struct error *e)
 {
     const struct env_ops *ops = q->env->ops;
     char from[4500], to[4500];
-    struct error e;
     for (int i = APPEND_FILES_KEPT; i > 0; i--) {
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
-        int code = ops->rename(q->env, i == 1 ? path : from, to, &e);
+        int code = ops->rename(q->env, i == 1 ? path : from, to, e);
         if (code != 0 && code != ERR_NOTFOUND && i == 1) {
             return code;
         }
     }
+    error_clear(e);
     return 0;
 }
 
@@ -100,7 +100,7 @@ static int write_op(const struct file_queue *q, struct file_op *op, const char *
     code = ops->file_size(f, &size, &op->error);
     if (code == 0 && size > 0 && size + op->text.len > q->rotate_bytes) {
         ops->file_close(f);
-        code = rotate_files(q, path);
+        code = rotate_files(q, path, &op->error);
         if (code != 0 ||
             (code = ops->file_open(q->env, path, ENV_WRITE | ENV_CREATE, &f, &op->error)) != 0) {
             return code;

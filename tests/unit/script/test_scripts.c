@@ -372,6 +372,9 @@ static void test_append_validates_names_and_rotates(void **state)
     assert_int_equal(strlen(read_file(w->env, "node/files/f.1")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.2")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.3")), 0);
+    sim_fail_at(w->env, SIM_RENAME, APPEND_FILES_KEPT, SIM_FAIL_IO);
+    run_script(w, "print(append('f', ('x'):rep(600)))");
+    assert_true(printed(&w->out, "node/files/f"));
     world_free(w);
 }
 
