@@ -101,6 +101,12 @@ void *mem_must_realloc(void *p, size_t bytes)
     return require_memory(mem_realloc(p, bytes), bytes);
 }
 
+/* Copies text like mem_strndup(), but aborts the process if memory runs out. */
+char *mem_must_strndup(const char *s, size_t len)
+{
+    return require_memory(mem_strndup(s, len), len + 1);
+}
+
 void mem_test_fail_at(uint64_t fail_at)
 {
     atomic_store(&alloc_count, 0);

@@ -3,7 +3,7 @@
  *
  * mem_alloc() and its variants return NULL on failure, and their callers return ERR_NOMEM. The
  * mem_must_* functions abort the process instead. They are meant for code that applies committed
- * log entries, which is not allowed to fail. */
+ * log entries, which is not allowed to fail, and for the startup of a program. */
 #ifndef USHER_BASE_MEM_H
 #define USHER_BASE_MEM_H
 
@@ -18,6 +18,7 @@ void mem_free(void *p);                              /* `p` may be NULL. */
 char *mem_strndup(const char *s, size_t len);        /* Copies `len` bytes and appends a NUL. */
 void *mem_must_alloc(size_t bytes);
 void *mem_must_realloc(void *p, size_t bytes);
+char *mem_must_strndup(const char *s, size_t len);
 
 /* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 disables
  * the failure. */

@@ -45,11 +45,11 @@ static char *text_member(lua_State *L, int t, const char *name)
     case LUA_TNIL: break;
     case LUA_TSTRING:
     case LUA_TNUMBER: copy = copy_text(L, -1); break;
-    case LUA_TBOOLEAN: {
-        const char *s = lua_toboolean(L, -1) ? "true" : "false";
-        copy = mem_strndup(s, strlen(s));
+    case LUA_TBOOLEAN:
+        (void)luaL_tolstring(L, -1, NULL);
+        copy = copy_text(L, -1);
+        lua_pop(L, 1);
         break;
-    }
     default: luaL_error(L, "'%s' must be a string, not a %s", name, luaL_typename(L, -1));
     }
     lua_pop(L, 1);

@@ -94,7 +94,7 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->turn = task_scheduler_timer(s);
     s->unthrottle = task_unthrottle_timer(s);
     s->tick = s->env->ops->timer_new(s->env, on_tick, s);
-    s->out = file_queue_new(s, s->dir, o->file_bytes_max);
+    s->out = s->dir != NULL ? file_queue_new(s, s->dir, o->file_bytes_max) : NULL;
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||
         s->hooks == NULL || s->plugins == NULL || s->turn == NULL || s->unthrottle == NULL ||
         s->tick == NULL || s->out == NULL || s->queries == NULL) {

@@ -95,6 +95,11 @@ int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, st
     }
     curl_url_cleanup(u);
     entry->ca = ca != NULL ? mem_strndup(ca, strlen(ca)) : NULL;
+    if (ca != NULL && entry->ca == NULL) {
+        free_parts(&entry->parts);
+        mem_free(entry);
+        return error_set(e, ERR_NOMEM, "out of memory");
+    }
     entry->next = a->first;
     a->first = entry;
     return 0;

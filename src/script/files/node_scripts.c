@@ -45,7 +45,7 @@ int script_read(struct env *env, const struct script_file *file, struct buf *out
         const struct embed_file *own = code == ERR_NOTFOUND ? embed_find_path(file->path) : NULL;
         if (own != NULL) {
             buf_put(out, own->text, own->len);
-            return 0;
+            return out->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
         }
         return code;
     }

@@ -663,10 +663,10 @@ void user_copy_init(struct user_copy *kept, const struct policy_user *user)
     while (user->roles != NULL && user->roles[n] != NULL) {
         n++;
     }
-    kept->name = mem_strndup(user->name.data != NULL ? user->name.data : "", user->name.len);
+    kept->name = mem_must_strndup(user->name.data != NULL ? user->name.data : "", user->name.len);
     kept->roles = mem_must_alloc((n + 1) * sizeof *kept->roles);
     for (size_t i = 0; i < n; i++) {
-        kept->roles[i] = mem_strndup(user->roles[i], strlen(user->roles[i]));
+        kept->roles[i] = mem_must_strndup(user->roles[i], strlen(user->roles[i]));
     }
     kept->roles[n] = NULL;
     kept->user = *user;

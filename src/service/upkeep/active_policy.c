@@ -41,7 +41,7 @@ struct active_policy *active_policy_new(struct span first, const char *first_pat
     if (first_path != NULL) {
         a->first_path = mem_strndup(first_path, strlen(first_path));
     }
-    if (a->first.failed) {
+    if (a->first.failed || (first_path != NULL && a->first_path == NULL)) {
         active_policy_free(a);
         return NULL;
     }

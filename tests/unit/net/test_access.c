@@ -1,4 +1,5 @@
-/* Tests users and passwords, and protocol detection on new connections. */
+/* Tests users and passwords, the allowlist of outgoing addresses, and protocol detection on new
+ * connections. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,6 +10,7 @@
 
 #include "base/mem.h"
 #include "net/access.h"
+#include "net/outgoing/allowed_addresses.h"
 #include "net/sniff.h"
 
 static enum access_result check(const struct access *a, const char *name, const char *password,
@@ -162,6 +164,26 @@ static void test_generated_hash_verifies(void **state)
     access_free(a);
 }
 
+/* An address that is stored without its CA file would trust the system's CAs. */
+static void test_allowed_address_keeps_its_ca_or_fails(void **state)
+{
+    (void)state;
+    struct error e;
+    struct allowed_addresses *a = allowed_new();
+    int code = ERR_NOMEM;
+    for (uint64_t n = 1; code == ERR_NOMEM; n++) {
+        mem_test_fail_at(n);
+        code = allowed_add(a, "https://venue.example", "ca.pem", &e);
+    }
+    mem_test_fail_at(0);
+    CURLU *url;
+    const char *ca;
+    assert_int_equal(allowed_find(a, "https://venue.example/a", &url, &ca, &e), 0);
+    assert_non_null(ca);
+    curl_url_cleanup(url);
+    allowed_free(a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +192,7 @@ int main(void)
         cmocka_unit_test_teardown(test_hashed_password_is_cached, no_leaks),
         cmocka_unit_test_teardown(test_rejects_invalid_users, no_leaks),
         cmocka_unit_test_teardown(test_generated_hash_verifies, no_leaks),
+        cmocka_unit_test_teardown(test_allowed_address_keeps_its_ca_or_fails, no_leaks),
         cmocka_unit_test(test_detects_protocol),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

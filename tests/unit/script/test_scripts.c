@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "command/command.h"
+#include "script/files/node_scripts.h"
 #include "script/script.h"
 #include "sim/env_sim.h"
 
@@ -378,6 +379,26 @@ static void test_append_validates_names_and_rotates(void **state)
     world_free(w);
 }
 
+static void test_shipped_script_is_read_whole_or_fails(void **state)
+{
+    (void)state;
+    struct world *w = world_new(NULL);
+    const struct script_file file = { .path = (char[]){ "scripts/classic-console" } };
+    struct buf text = BUF_INIT;
+    int code = ERR_NOMEM;
+    for (uint64_t n = 1; code == ERR_NOMEM; n++) {
+        buf_free(&text);
+        buf_init(&text);
+        mem_test_fail_at(n);
+        code = script_read(w->env, &file, &text, &w->error);
+    }
+    mem_test_fail_at(0);
+    assert_int_equal(code, 0);
+    assert_true(text.len > 0);
+    buf_free(&text);
+    world_free(w);
+}
+
 /* A script that fails to load is reported with its line number and registers nothing. */
 static void test_load_errors_are_reported(void **state)
 {
@@ -445,6 +466,7 @@ int main(void)
         cmocka_unit_test(test_timer_runs_never_overlap),
         cmocka_unit_test(test_daily_timer_runs_once_per_day),
         cmocka_unit_test(test_append_validates_names_and_rotates),
+        cmocka_unit_test(test_shipped_script_is_read_whole_or_fails),
         cmocka_unit_test(test_load_errors_are_reported),
         cmocka_unit_test(test_session_limit),
     };

@@ -184,7 +184,7 @@ static void *join_main(void *arg)
 
 static char *copy_text(const char *text)
 {
-    return text != NULL ? mem_strndup(text, strlen(text)) : NULL;
+    return text != NULL ? mem_must_strndup(text, strlen(text)) : NULL;
 }
 
 /* Starts a background thread that runs `replace-node` on the other nodes, so that the emptied node

@@ -99,7 +99,7 @@ int password_get(const char *user, char **out, struct error *e)
         return 0;
     }
     if (given != NULL && given[0] != 0) {
-        *out = mem_strndup(given, strlen(given));
+        *out = mem_must_strndup(given, strlen(given));
         return 0;
     }
     if (path != NULL && path[0] != 0) {
@@ -109,7 +109,7 @@ int password_get(const char *user, char **out, struct error *e)
         code = prompt_password(prompt, line, e);
     }
     if (code == 0) {
-        *out = mem_strndup(line, strlen(line));
+        *out = mem_must_strndup(line, strlen(line));
     }
     OPENSSL_cleanse(line, sizeof line);
     return code;
