@@ -264,6 +264,13 @@ describe("behind a proxy", function()
             assert.equal(2, #select(2, web:get(1, link)))
         end)
 
+        for _, prefix in ipairs { "/t", "/x" } do
+            it("keeps the node's own paths below " .. prefix, function()
+                open(('url = "https://theatre.example%s"'):format(prefix))
+                assert.equal(404, (web:get(1, prefix .. "/shop/settings")))
+            end)
+        end
+
         it("may have a sub-path that is also one of the node's own paths", function()
             open 'url = "https://theatre.example/shop"'
             assert.equal("/shop/staff", select(2, web:get(1, "/shop/settings", "-H", "X-Real-IP: 10.0.0.1")).staff)

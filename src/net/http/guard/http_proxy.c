@@ -303,7 +303,8 @@ static bool is_below(struct span path, struct span prefix)
  * proxy must strip it. */
 static bool is_ambiguous(struct span prefix)
 {
-    static const char *const own[] = { "/v1", "/shop", "/events", "/orders", "/staff", "/page" };
+    static const char *const own[] = { "/v1",    "/shop", "/events", "/orders",
+                                       "/staff", "/page", "/t",      "/x" };
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
         if (is_below(prefix, span_of(own[i]))) {
             return true;
