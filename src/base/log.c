@@ -90,15 +90,12 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
     atomic_fetch_add(&log_shared, shares);
 }
 
-/* Rate-limits a log message. Returns true at most once every `every_ms`, and counts the suppressed
- * messages in l->dropped. */
+/* Rate-limits a log message. Returns true at most once every `every_ms`. */
 bool log_allowed(struct log_limit *l, uint64_t now_ms, uint64_t every_ms)
 {
     if (now_ms < l->next_ms) {
-        l->dropped++;
         return false;
     }
     l->next_ms = now_ms + every_ms;
-    l->dropped = 0;
     return true;
 }

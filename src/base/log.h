@@ -43,7 +43,6 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
  * `every_ms`. Keep one struct per call site. */
 struct log_limit {
     uint64_t next_ms;
-    uint64_t dropped;
 };
 bool log_allowed(struct log_limit *l, uint64_t now_ms, uint64_t every_ms);
 
