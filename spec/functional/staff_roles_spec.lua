@@ -60,7 +60,7 @@ describe("staff roles", function()
         plugin_cluster.install(c, "desk", PLUGIN, root)
         root("add-event", "1", '[{"row":"A","seats":20}]')
         follower = root("status").role == "leader" and 2 or 1
-        for _, name in ipairs { "door", "cashier", "manager", "desk", "named" } do
+        for _, name in ipairs { "door", "cashier", "manager", "desk", "named", "root" } do
             clients[name] = connect(follower, name)
         end
     end)
@@ -162,6 +162,21 @@ describe("staff roles", function()
         assert.equal(200, (post(boss, "key", { action = "revoke", name = "gate" })))
         process.wait_for("the key stops working", 20, function() return post(created.key, "whoami") == 401 end)
         assert.equal(200, (post(shop, "nodes")))
+    end)
+
+    it("apply when a request of a user or an API key is rehearsed", function()
+        local policy = [[return policy { commands = { command { name = "note", access = "operator",
+            staff_role = "cashier", run = function(tx)
+                if tx.user.staff_role ~= "cashier" then deny { code = "NOPERM", message = "cashiers only" } end
+                tx:set("note", tx.now)
+                return true
+            end } } }]]
+        local key = root("key", "create", "till", "--staff-role", "cashier").key
+        root("deploy-policy", json.encode { ["policy.lua"] = policy })
+        process.wait_for("the follower has the policy", 20, function() return outcome("cashier", "note") == "OK" end)
+        assert.equal(200, (post(key, "note")))
+        local report = clients.root:json("policy", "rehearse", policy, "--last", "2")
+        assert.same({ 2, 2 }, { report.requests, report.same })
     end)
 
     it("carry over to a policy's copies of commands and to streams, except for admin commands", function()

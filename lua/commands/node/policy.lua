@@ -255,11 +255,11 @@ function verbs.rollback(req)
     return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
--- Returns the access level and the roles of each user in this node's profile. The log stores only user names.
+-- Returns the permissions of each user in this node's profile. The log stores only user names.
 local function users()
     local out = {}
     for name, user in pairs(node.config().users or {}) do
-        out[#out + 1] = { name = name, access = user.access, roles = user.roles }
+        out[#out + 1] = { name = name, access = user.access, roles = user.roles, staff_role = user.staff_role }
     end
     return out
 end

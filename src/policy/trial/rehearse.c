@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "command/answer_facts.h"
+#include "policy/trial/recorded_user.h"
 #include "policy/trial/rehearse_report.h"
 #include "policy/trial/request_log.h"
 
@@ -55,22 +56,6 @@ static bool is_request(struct rehearsal *h, const struct recorded_request *r)
     return true;
 }
 
-/* Returns the user that a recorded request is replayed as. A name that the profile does not list
- * gets the default access level. */
-static struct policy_user find_user(const struct rehearsal *h, struct span name)
-{
-    struct policy_user user = { .name = name, .access = h->o->other_access };
-    user.guest = span_is(name, GUEST_USER) ? "" : NULL;
-    for (size_t i = 0; i < h->o->users_count; i++) {
-        if (span_eq(h->o->users[i].name, name)) {
-            user.access = h->o->users[i].access;
-            user.roles = h->o->users[i].roles;
-            user.guest = NULL;
-        }
-    }
-    return user;
-}
-
 /* Evaluates h->call under the candidate policy and then undoes its effects. */
 static void evaluate_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
                           uint64_t index, struct outcome *out)
@@ -104,7 +89,7 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
 static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
 {
     struct outcome was = { .code = r->code }, now;
-    struct policy_user user = find_user(h, r->user);
+    struct policy_user user = recorded_user(h->o, h->s, r->user);
     if (r->code == 0) {
         outcome_add(&h->reader, r->effects, &was);
     }

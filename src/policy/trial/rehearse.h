@@ -14,6 +14,7 @@
 struct rehearse_user {
     struct span name;
     int access;
+    int staff_role; /* An enum staff_role. If it is set, `access` does not apply. */
     const char *const *roles;
 };
 

@@ -374,7 +374,8 @@ static void read_roles(lua_State *L, struct run *r, size_t i)
     r->users[i].roles = r->roles[i];
 }
 
-/* Copies the argument's `users`, which is a list of {name=, access=, roles=} tables. */
+/* Copies the argument's `users`, which is a list of {name=, access=, roles=, staff_role=} tables.
+ */
 static void read_users(lua_State *L, struct run *r)
 {
     size_t n = 0;
@@ -388,6 +389,10 @@ static void read_users(lua_State *L, struct run *r)
                 int access = lua_getfield(L, 3, "access") == LUA_TSTRING
                                  ? access_parse(span_of(lua_tostring(L, -1)))
                                  : ACCESS_CLIENT;
+                lua_settop(L, 3);
+                if (lua_getfield(L, 3, "staff_role") == LUA_TSTRING) {
+                    r->users[n].staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
+                }
                 lua_settop(L, 3);
                 r->users[n].name = span_of(name);
                 r->users[n].access = access < 0 ? ACCESS_CLIENT : access;

@@ -1,0 +1,72 @@
+/* Implements recorded_user.h. The debugger looks users up in the same way, in
+ * lua/console/debugger/window.lua. */
+#include "policy/trial/recorded_user.h"
+
+#include <string.h>
+
+#include "base/json_find.h"
+#include "base/limits.h"
+#include "policy/plugins/plugin_access.h"
+
+#define KEY_RECORD_PREFIX "\1key:" /* See lua/commands/key.lua. */
+#define KEY_USER_PREFIX   "key:"
+
+static bool has_prefix(struct span name, const char *prefix)
+{
+    return name.len >= strlen(prefix) && memcmp(name.data, prefix, strlen(prefix)) == 0;
+}
+
+/* Gives the user a staff role in place of the access level, unless `role` is not a user's role. */
+static void set_staff_role(struct policy_user *user, int role)
+{
+    if (role > STAFF_UNSET && role != STAFF_NONE) {
+        user->staff_role = role;
+        user->access = ACCESS_PUBLIC;
+    }
+}
+
+/* If an API key's record belongs to the user `arg`, copies its permissions and stops the scan. */
+static bool visit_key(void *arg, const struct kv *kv)
+{
+    struct policy_user *user = arg;
+    size_t skip = strlen(KEY_USER_PREFIX);
+    char text[ID_BYTES_MAX + 1];
+    if (!json_find_string(kv->value, "name", text, sizeof text) ||
+        !span_is(span_make(user->name.data + skip, user->name.len - skip), text)) {
+        return true;
+    }
+    if (json_find_string(kv->value, "access", text, sizeof text) &&
+        access_parse(span_of(text)) >= 0) {
+        user->access = access_parse(span_of(text));
+    }
+    if (json_find_string(kv->value, "staff_role", text, sizeof text)) {
+        set_staff_role(user, staff_role_parse(span_of(text)));
+    }
+    return false;
+}
+
+struct policy_user recorded_user(const struct rehearse_options *o, const struct store *s,
+                                 struct span name)
+{
+    static const char *const plugin_roles[] = { PLUGIN_ROLE, NULL };
+    struct policy_user user = { .name = name, .access = o->other_access };
+    for (size_t i = 0; i < o->users_count; i++) {
+        if (span_eq(o->users[i].name, name)) {
+            user.access = o->users[i].access;
+            user.roles = o->users[i].roles;
+            set_staff_role(&user, o->users[i].staff_role);
+            return user;
+        }
+    }
+    if (span_is(name, GUEST_USER)) {
+        user.guest = "";
+    } else if (has_prefix(name, KEY_USER_PREFIX)) {
+        store_keys(s, span_of(KEY_RECORD_PREFIX), SPAN_EMPTY, visit_key, &user);
+    } else if (has_prefix(name, PLUGIN_USER_PREFIX)) {
+        user.access = ACCESS_OPERATOR;
+        user.roles = plugin_roles;
+    } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks")) {
+        user.access = ACCESS_ADMIN;
+    }
+    return user;
+}
