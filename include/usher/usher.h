@@ -113,7 +113,11 @@ const char *usher_error(struct usher_node *node);
 
 /* Transfers leadership, finishes the requests in progress, and closes and frees the node. It blocks
  * for up to about 5 seconds. Do not call it from a callback. `node` may be NULL or a node that was
- * never started. */
+ * never started.
+ *
+ * If the shutdown times out, for example on a stalled disk, background work may still use the node.
+ * Its memory, its descriptors and the lock on its data directory then stay held until the process
+ * exits, so no node can start on that directory before then. */
 void usher_stop(struct usher_node *node);
 
 #ifdef __cplusplus
