@@ -86,8 +86,8 @@ local function media_type_of(bytes)
     reject("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
 end
 
---- Decodes base64 that may contain line breaks, or returns nil.
-local function decode_base64(text) return crypto.from_base64(text) or crypto.from_base64((text:gsub("[\r\n]", ""))) end
+--- Decodes base64 that may contain line breaks and spaces, or returns nil.
+local function decode_base64(text) return crypto.from_base64(text) or crypto.from_base64((text:gsub("%s", ""))) end
 
 local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, number) end
 

@@ -249,7 +249,7 @@ describe("a picture", function()
     end)
 
     it("may be a data: URL with line breaks, as the program base64 prints it", function()
-        local lines = crypto.base64(png(2)):gsub(("."):rep(20), "%0\r\n")
+        local lines = crypto.base64(png(2)):gsub(("."):rep(20), "%0 \r\n")
         house():grants { "set-production", "hamlet", "--picture", "data:;base64," .. lines .. "\n" }
     end)
 
