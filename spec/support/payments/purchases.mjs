@@ -234,10 +234,13 @@ async function checkReconciliation() {
 /** Adds up the ledger without `reconcile`, and compares it with each provider's balance. Returns the total. */
 async function checkBalances() {
     const balances = { stripe: 0, mollie: 0 };
-    for (let page, after = 0; (page = await run("ledger", { after, limit: 1000 })).length > 0; after = page.at(-1).entry) {
+    for (let after = 0, more = true; more;) {
+        const page = await run("ledger", { after, limit: 100 }); // The pages are small, so that a short run has several.
+        more = Boolean(page.at(-1).more && page.pop());
         for (const { kind, method, amount } of page) {
             if (method in balances) balances[method] += { payment: amount, refund: -amount }[kind] ?? 0;
         }
+        after = page.at(-1).entry;
     }
     for (const [name, fake] of Object.entries(fakes)) {
         assert.equal(balances[name], fake.payments.reduce((total, one) => total + fake.remaining(one), 0), name);
