@@ -1,12 +1,13 @@
 --- Imports another system's bookings from a CSV file, with the prices that were paid and the dates of the sales. It
---- checks the prices and dates of all rows before it books. It can be run again, because a customer's booking of the
---- same seats is not repeated.
+--- checks the customers, prices and dates of all rows before it books. It can be run again, because a customer's
+--- booking of the same seats is not repeated.
 ---
 ---     usher run lua/scripts/import-bookings.lua @bookings.csv --zone Europe/Berlin
 local money = require "usher.money"
 local script = require "usher.script"
 
 local FAILURES_SHOWN = 20
+local CUSTOMER_BYTES_MAX = 128
 
 local request = script.arguments {
     summary = "Books the seats of each row. The columns method and reference are optional.",
@@ -26,6 +27,10 @@ local function command_of(row)
     if not event then event, problem = usher.call("event", "--", row.event) end
     if not event then return nil, problem end
     events[row.event] = event
+    if #row.customer > CUSTOMER_BYTES_MAX or not row.customer:find "^[^-%s%c:*=/,][^%s%c:*=/,]*$" then
+        return nil, ("`%s` is not a customer ID; use 1 to %d bytes without spaces, `: * = / ,` or a leading `-`")
+            :format(row.customer, CUSTOMER_BYTES_MAX)
+    end
     local price, price_problem = money.parse(row.price, event.currency)
     if not price or price < 0 then return nil, price_problem or "the price is negative" end
     local date_text, date_problem = script.iso_date(row.booked_at, request.date_order)
