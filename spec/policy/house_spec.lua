@@ -55,6 +55,11 @@ describe("a test house", function()
         assert.matches("^o = book 1 ann A1 was rejected: TAKEN seat A1", refusal.hint)
     end)
 
+    it("reports a failed assertion although there is no event to draw", function()
+        local h = test.house { policy = "return policy {}", events = {} }
+        assert.error_matches(function() h:grants "book 1 ann A1" end, "was rejected: NOTFOUND")
+    end)
+
     it("fails a property test with an unknown command or a named action", function()
         local ok, why = pcall(test.property, { policy = "return policy {}", rows = { "A: ...." }, steps = 20,
             actions = { function() return "dance 1" end }, holds = function() return true end })

@@ -353,7 +353,7 @@ local function requested_labels(self, line)
     local event = self:event(list[2]) or self:event()
     for _, word in ipairs(list) do
         local from, to = word:match("^([^%.=]+)%.%.([^%.=]+)$")
-        if from and event.by_label[from] and event.by_label[to] then
+        if from and event and event.by_label[from] and event.by_label[to] then
             local a, b = event.by_label[from], event.by_label[to]
             if a.row == b.row then
                 for i = math.min(a.position, b.position), math.max(a.position, b.position) do
@@ -391,8 +391,8 @@ end
 local function failure_report(self, line, verdict, rule_results)
     local asked, event = requested_labels(self, line)
     local text = type(line) == "table" and table.concat(line, " ") or line
-    return ("%s\n%s%s\nhouse %s:\n%s"):format(text, verdict, rules_text(rule_results),
-        event.id, plan.picture(event, asked))
+    local picture = event and ("\nhouse %s:\n%s"):format(event.id, plan.picture(event, asked)) or ""
+    return ("%s\n%s%s%s"):format(text, verdict, rules_text(rule_results), picture)
 end
 
 -- ---- Expectations ---------------------------------------------------------------------------
@@ -590,6 +590,7 @@ function Area.use(area) return area.house.store:area(area.event.number, area.num
 --- event.
 function House:event(id)
     id = id or self.order_of_events[1]
+    if not id then return nil end
     if self.layouts[id] then return self.layouts[id] end
     local event = self.store:plan(id)
     if not event then return nil end
