@@ -56,7 +56,7 @@ describe("a test house", function()
     end)
 
     it("reports a failed assertion although there is no event to draw", function()
-        local h = test.house { policy = "return policy {}", events = {} }
+        local h = test.house { rows = { "A: .." }, events = {} }
         assert.error_matches(function() h:grants "book 1 ann A1" end, "was rejected: NOTFOUND")
     end)
 
