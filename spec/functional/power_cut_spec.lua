@@ -1,5 +1,6 @@
 --- Cuts the power of all nodes at once while they sell seats, and checks that everything they acknowledged survives.
---- Each node has its own ext4 file system, so a sync on one node cannot make up for a missing sync on another.
+--- Each node has its own ext4 file system, so a sync on one node cannot make up for a missing sync on another. The
+--- archive is on a fourth.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local power = require "spec.support.power"
@@ -36,6 +37,7 @@ on_job("notify", function(job)
     assert(assert(http { url = %q, body = { id = job.id, order = job.data.order } }).status == 204)
 end)
 ]]
+local PROFILE = "policy = %q, scripts = { %q }, outgoing = { %q }, archive = %q, snapshot_bytes = 8 << 20"
 local SMALL, LARGE = { window = 8 }, { window = 1, customer = "large" }
 
 describe("a disk of the power-cut test", function()
@@ -66,7 +68,7 @@ describe("a disk of the power-cut test", function()
 end)
 
 describe("a power cut of all nodes", function()
-    local c, load, server, dir
+    local c, load, server, dir, archive
     local disks = {}
     local function accept() return 204 end
     local function data(i) return disks[i].dir .. "/data" end
@@ -80,10 +82,11 @@ describe("a power cut of all nodes", function()
         server, dir = receiver.start(accept), cluster.directory()
         files.write(dir .. "/policy.lua", POLICY)
         files.write(dir .. "/jobs.lua", SCRIPT:format(server.url .. "/"))
-        c = cluster.new { start = false, profile = ("policy = %q, scripts = { %q }, outgoing = { %q }, %s"):format(
-            dir .. "/policy.lua", dir .. "/jobs.lua", server.url, "snapshot_bytes = 8 << 20") }
+        archive = dir .. "/disk-4/archive"
+        c = cluster.new { start = false, profile = PROFILE:format(dir .. "/policy.lua", dir .. "/jobs.lua", server.url,
+            archive) }
         load = sales.new(c)
-        for i = 1, c.n do disks[i] = assert(power.disk(("%s/disk-%d"):format(dir, i))) end
+        for i = 1, c.n + 1 do disks[i] = assert(power.disk(("%s/disk-%d"):format(dir, i))) end
         start()
         load:call(1, "jobs", "resume") -- This fails until the new cluster has reached its feature level.
         load:call(1, "add-event", "1", json.encode { { row = "A", seats = sales.SEATS } }, "--request", "event")
@@ -175,13 +178,43 @@ describe("a power cut of all nodes", function()
         recover()
     end)
 
+    --- Returns the report of `usher restore --dry-run` with these arguments.
+    local function preview_restore(...)
+        local status, out, err = process.run(
+            { cluster.usher, "restore", "--dry-run", "--file", c.config, "-w", "json", ... }, { seconds = 120 })
+        assert(status == 0, "the restore fails: " .. err .. out)
+        return json.decode(out)
+    end
+
     it("keeps a backup that was reported as written", function()
         local backup = under_load(2, "backup", "nightly.usher")
         cut()
-        local status, out, err = process.run({ cluster.usher, "restore", backup.file, "--id", "0", "--file", c.config,
-            "--data", dir .. "/restored" }, { seconds = 120 })
-        assert(status == 0, "the backup is lost: " .. out .. err)
+        assert.equal(backup.index, preview_restore(backup.file).index)
         recover()
+    end)
+
+    it("keeps the entries that were reported as archived, and continues the archive", function()
+        --- Waits until node i reports that it has archived the entry `index`, and returns its newest archived entry.
+        local function archived(i, index)
+            return process.wait_for("the archive has entry " .. index, 120, function()
+                local newest = math.tointeger(load:call(i, "status").archive.index)
+                return newest >= index and newest
+            end)
+        end
+        local function restore(i, index)
+            return preview_restore("--archive", archive .. "/" .. c.nodes[i].address, "--until", tostring(index))
+        end
+        local before, reported = load:call(1, "status").applied, {}
+        load:run(SMALL, after(100))
+        for i = 1, c.n do reported[i] = archived(i, before + 1) end
+        load:run(SMALL, after(50))
+        cut()
+        for i = 1, c.n do assert.equal(reported[i], restore(i, reported[i]).index) end
+
+        recover()
+        local status = load:call(1, "status")
+        for i = 1, c.n do restore(i, archived(i, status.applied)) end
+        assert.equal(status.digest, preview_restore("--until", ("%d"):format(status.applied)).digest)
     end)
 
     it("runs the job of every booking, and repeats an interrupted job with the same ID", function()

@@ -317,4 +317,18 @@ return {
         from = "        c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);\n", to = "",
         test = "test_cluster_pacing", case = "test_slow_write_does_not_hold_up_applying",
     },
+
+    -- ---- Power cuts on a real file system. These need root and loop devices. ----
+    {
+        name = "power-cut-backup", breaks = "a backup on the node survives a power cut on ext4",
+        file = "src/cluster/recovery/backup_file.c",
+        from = "int rc = ops->file_sync(f->file, e);", to = "int rc = 0;",
+        spec = "spec/functional/power_cut_spec.lua", case = "keeps a backup", seconds = 600,
+    },
+    {
+        name = "power-cut-archive", breaks = "archived entries survive a power cut on ext4",
+        file = "src/cluster/recovery/archiver.c",
+        from = "    rc = rc != 0 ? rc : env->ops->file_sync(file, &a->error);\n", to = "",
+        spec = "spec/functional/power_cut_spec.lua", case = "reported as archived", seconds = 600,
+    },
 }

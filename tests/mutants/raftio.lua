@@ -171,4 +171,24 @@ return {
         from = "u->read_buffer + i * share", to = "u->read_buffer + i / 2 * share",
         test = "test_resp_crowd", case = "test_each_client_gets_its_response",
     },
+
+    -- ---- Power cuts on a real file system. These need root and loop devices. ----
+    {
+        name = "power-cut-log", breaks = "an acknowledged booking survives a power cut on ext4",
+        file = "src/raftio/journal/journal_segment.c",
+        from = "        rc = ops->file_sync(w->file, e);\n", to = "",
+        spec = "spec/functional/power_cut_spec.lua", case = "loses no large log entry", seconds = 600,
+    },
+    {
+        name = "power-cut-snapshot-name", breaks = "a snapshot's name survives a power cut on ext4",
+        file = "src/raftio/journal/snapshots/journal_snapshot.c",
+        from = "        rc = ops->sync_dir(w->j->env, w->j->dir, e);\n", to = "",
+        spec = "spec/functional/power_cut_spec.lua", case = "keeps a snapshot", seconds = 600,
+    },
+    {
+        name = "power-cut-fdatasync", breaks = "syncing a file makes its data durable on ext4",
+        file = "src/raftio/env_uv/env_uv_file.c",
+        from = "rc = fdatasync(f->fd);", to = "rc = 0;",
+        spec = "spec/functional/power_cut_spec.lua", case = "loses no booking", seconds = 600,
+    },
 }
