@@ -387,8 +387,8 @@ return {
             command prefers blocks that do not leave an isolated empty seat, and ranks the blocks by the policy's `best`
             setting. If no block of seats is available, the command uses standing places in a general admission area.
 
-            Seats that are requested with a ticket type are added to COUNT. For example, `best 1 ann 2 1=child` asks for
-            three seats, one of them for a child.]],
+            Each `N=TYPE` argument requests N seats of that ticket type, in addition to COUNT. For example,
+            `best 1 ann 2 1=child` asks for three seats, one of them for a child.]],
         args = {
             { "events", "string", meta = "EVENT[,EVENT...]",
                 help = "the event; with several, the same seats are taken at each" },

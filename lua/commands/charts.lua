@@ -141,8 +141,8 @@ return {
         since = "0.2.0", response = "Plan|string",
         summary = "Export a seating chart",
         example = "chart hall --form csv",
-        description = [[Returns a chart in a form that `add-chart` accepts. The forms `csv` and `ranges` are returned as
-            a string. The form `ranges` has only sections, rows, seat numbers and aisles.]],
+        description = [[Returns a chart in a format that `add-chart` accepts. The formats `csv` and `ranges` are
+            returned as a string. The format `ranges` has only sections, rows, seat numbers and aisles.]],
         args = { { "chart", "chart", help = "the chart's ID" } },
         options = {
             { "form", { "json", "csv", "ranges" }, default = "json",

@@ -304,8 +304,9 @@ return {
         summary = "End a payment attempt that was not paid",
         example = "expire-payment P3F9",
         description = [[Ends an open payment attempt, so that its orders can be changed again. The command never cancels
-            an order. Each hold gets back the expiry time that it had before the attempt, but the buyer is given up to
-            five minutes to try again. An attempt that is no longer open is returned with `"already": true`.]],
+            an order. Each hold returns to the expiry time that it had before the attempt. If that time is near or has
+            passed, the buyer gets up to five minutes to try again. An attempt that is no longer open is returned with
+            `"already": true`.]],
         args = { PAYMENT },
         options = {
             { "failed", "bool", help = "record that the payment was declined or abandoned" },

@@ -251,9 +251,9 @@ return {
         since = "0.1.0", response = "PolicyVersion",
         summary = "Make a policy bundle the active policy",
         example = [[deploy-policy '{"policy.lua":"return policy{}"}' --expect 0]],
-        description = [[Stores a bundle as a new policy version. The new policy applies to all requests after the log
-            entry that deploys it. If the bundle equals the newest version, nothing changes and the response has
-            `"already": true`.
+        description = [[Stores a policy's source files (a bundle) as a new policy version. The new policy applies to all
+            requests after the log entry that deploys it. If the bundle equals the newest version, nothing changes and
+            the response has `"already": true`.
 
             This command is meant for programs. From a shell, prefer `usher policy deploy PATH`, which runs the policy's
             specs first.]],

@@ -22,8 +22,8 @@ return {
         summary = "Show the price list of an event",
         example = "prices 1",
         description = [[Lists the price of one ticket for each seat category and ticket type, and the fees and taxes
-            that apply. `all_in` includes those, and is the price to advertise. These are the prices for a guest without
-            a code. For the exact price of a particular order, use `hold` with `--dry-run`.]],
+            that apply. `all_in` includes the fees and taxes, and is the price to advertise. These are the prices for a
+            guest without a code. For the exact price of a particular order, use `hold` with `--dry-run`.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = { { "staff", "bool", help = "also list the ticket types that only staff can sell" } },
         errors = { NOTFOUND = "The event does not exist.", NOPERM = "`--staff` was given without access `client`." },

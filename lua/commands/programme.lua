@@ -163,7 +163,7 @@ return {
         description = [[Lists the events that are not over, in the order of their start, with the state of their online
             sale. Events without a start come last. Filters by day or month use each event's own time zone.
 
-            Only operators see drafts, and closed events that belong to no production.]],
+            Drafts, and closed events that belong to no production, are listed only for operators.]],
         options = {
             { "month", "string", meta = "YYYY-MM", help = "only dates in this month" },
             { "day", "string", meta = "YYYY-MM-DD", help = "only dates on this day" },

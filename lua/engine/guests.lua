@@ -24,7 +24,7 @@ local M = {}
 ---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
 ---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
 
---- The texts of a guest command's form. The shop derives its fields from the command's arguments.
+--- The texts of a guest command's form. The shop derives the form's fields from the command's arguments.
 ---@class GuestForm
 ---@field title? Label The heading. The default is the command's summary.
 ---@field text? Label An introduction below the heading.

@@ -94,8 +94,8 @@ return {
         since = "0.1.0", response = "Leader",
         summary = "Show the address of the leader",
         example = "leader",
-        description = [[Returns the leader that this node currently knows. Clients do not need it, because every node
-            forwards requests to the leader.]],
+        description = [[Returns the leader that this node currently knows. Clients do not need this command, because
+            every node forwards requests to the leader.]],
         errors = { NOQUORUM = "There is no leader at the moment." },
         run = function()
             local s = node.status()

@@ -322,7 +322,7 @@ local transfer = command {
     since = "0.1.0", response = "LeaderTransfer",
     summary = "Transfer leadership to another voter",
     example = "transfer-leader localhost:6001",
-    description = [[Makes another voter the leader. Requests that are waiting continue at the new leader.]],
+    description = [[Makes another voter the leader. The new leader handles any pending requests.]],
     args = {
         { "address", "node", optional = true, meta = "ADDR", complete = complete_member,
             help = "the new leader; defaults to the voter with the most recent log" },
