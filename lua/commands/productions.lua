@@ -128,7 +128,7 @@ local function add_production(tx, req)
     return programme.describe(tx, production)
 end
 
---- Rejects the request if one of the events has or had an order.
+--- Rejects the request if one of the events has an order, including an ended order that has not been deleted yet.
 local function need_no_orders(tx, events, hint)
     for _, event in ipairs(events) do
         if tx:orders { event = event, limit = 1 }[1] then
@@ -348,8 +348,9 @@ return {
         summary = "Change or publish a production",
         example = "set-production hamlet --title 'Hamlet, Prince of Denmark' --on-sale '2027-01-15 10:00'",
         description = [[Changes the given settings of a production and of all its dates. Publishing needs a price for
-            every category of the chart. A published production can be turned back into a draft as long as it has no
-            orders. The chart, currency and time zone can be changed only in a draft.]],
+            every category of the chart. A published production can be turned back into a draft only if it has no
+            orders. Released, expired and cancelled orders count until they are deleted (see `keep_ended`). The chart,
+            currency and time zone can be changed only in a draft.]],
         args = { ID },
         options = options_and { "status", "one_of", choices = { "draft", "published" },
             help = "whether the public can see the production" },
@@ -367,7 +368,8 @@ return {
         since = "0.3.0", response = "ProductionRemoved",
         summary = "Remove a production that has no orders",
         example = "remove-production hamlet",
-        description = [[Deletes a production with its dates and its picture. Its price list is kept.]],
+        description = [[Deletes a production with its dates and its picture. Its price list is kept. Released, expired
+            and cancelled orders also prevent the removal, until they are deleted (see `keep_ended`).]],
         args = { ID },
         errors = { NOTFOUND = "The production does not exist.", CONFLICT = "One of its dates has an order." },
         run = remove_production,
