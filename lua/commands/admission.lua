@@ -62,8 +62,8 @@ local function admitted_by_place(tx, order)
     return out
 end
 
---- Builds the response: the order's tickets for one event and their check-in status. The order's ID is raw JSON,
---- because otherwise the engine would respond to a repeated request with the order itself.
+--- Returns the order's tickets for one event and their check-in status. The ID in `order` is encoded as raw JSON. With
+--- a plain ID there, the engine would answer a retry with the whole order instead.
 local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
@@ -99,7 +99,7 @@ local function deny_used_ticket(order, event, admitted, place, one)
             or "each ticket can be used only once; admit --undo reverts a check-in" }
 end
 
---- Records that the order's `places` have entered the event. Rejects the request if any of them already has.
+--- Checks in the order's tickets for the seats and areas in `places`. Rejects the request if a ticket is already used.
 local function check_in(tx, req, event, places)
     local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do

@@ -1,4 +1,6 @@
 --- The commands `block` and `unblock`, which withhold seats from sale and put them back on sale.
+
+--- Builds the response of `block` or `unblock`, which lists the request's seats with their new `status`.
 local function answer(req, status)
     local seats = json.list {}
     for i, place in ipairs(req.seats) do seats[i] = { event = place.event.id, seat = place.label } end

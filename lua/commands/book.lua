@@ -66,7 +66,7 @@ local function alternative_to(tx, req, hold)
     end
     local settings, plain = tx:settings(event), one and event == req.event
     local judged = not one or #settings.rules > 0 or settings.price ~= nil
-    local near = one and alternatives.near -- A copy of this file also runs on older nodes, which lack the function.
+    local near = one and alternatives.near -- A policy's copy of this file may run on older nodes, which lack `near`.
     for _, seats in ipairs(near and near(tx, req.seats, { most = judged and 6 or 1 }) or {}) do
         if not judged or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
     end
@@ -200,7 +200,7 @@ local function best(tx, req)
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
         with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
-    -- Report why the numbered seats, the first choice, failed.
+    -- If the standing areas were rejected too, report why no numbered seats were found, because those are preferred.
     if not order and why then deny_best(req, reason, why) end
     return order or error(denial, 0)
 end
@@ -274,7 +274,7 @@ local function check_price(wanted, price, booked)
     end
 end
 
--- Builds the response for several orders: the list of orders and their total price.
+-- Returns the orders of a `confirm` request and their total price. Rejects repeated orders and mixed currencies.
 local function basket(req)
     local orders, sum, seen = json.list { req.order, table.unpack(req.others) }, 0, {}
     for _, order in ipairs(orders) do

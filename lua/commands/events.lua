@@ -109,7 +109,7 @@ local function merged(event, merge)
     if not merge then return nil end
     local own = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
     local changes = json.decode(helpers.object_text(merge, "merge"))
-    local given = require("engine.cjson").decode(merge) -- This decoder keeps nulls. Older nodes lack it.
+    local given = require("engine.cjson").decode(merge) -- Unlike json, cjson keeps nulls. Older nodes lack it.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
@@ -140,7 +140,7 @@ local function chart_for(tx, req)
     end
     local parsed = plan.parse(req.chart, { hall = req.hall, sheet = req.sheet, columns = req.columns })
     local id, n = req.id, 1
-    while tx:chart(id) do -- A removed event with the same ID may have left its chart.
+    while tx:chart(id) do -- The chart of a removed event with the same ID may still exist.
         n = n + 1
         id = ("%s-%d"):format(req.id, n)
     end
@@ -213,7 +213,7 @@ local function change_chart(tx, req)
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
---- Returns the settings of an event whose changes the audit trail shows.
+--- Returns an event's title, start, chart and ruleset. The audit trail records changes to these settings.
 local function audited_settings(event)
     local attributes = event.attributes
     return { title = attributes.title and shown(attributes.title), start = attributes.start and shown(attributes.start),

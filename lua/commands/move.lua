@@ -25,7 +25,7 @@ local function read_pairs(order, seats)
     local rest, found = helpers.without(order, from)
     local at, got = 0, {}
     for _, place in ipairs(to) do
-        local open = place.count -- In an area, one FROM can cover several ticket types.
+        local open = place.count -- A standing area in FROM can match several entries of `found`, one per ticket type.
         while open > 0 do
             at = at + 1
             got[at] = { seat = place.seat, area = place.area, event = place.event,
@@ -162,7 +162,7 @@ local function split(tx, req)
     return { orders = json.list { req.order, new } }
 end
 
---- Transfers an order to another customer. Nothing else about the order changes.
+--- Implements `give`, which transfers an order to another customer.
 local function give(tx, req)
     helpers.need_live(req.order)
     if req.order.customer == req.customer then return helpers.with(tx, req.order, { already = true }) end

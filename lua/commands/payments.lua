@@ -23,7 +23,7 @@ local function pay(tx, req)
     return order
 end
 
---- Returns the response of `refund` for an order that is no longer stored.
+--- Builds a `refund` response from a ledger entry alone, for a retry or for an order that is no longer stored.
 local function account_of(entry)
     return { order = entry.order, paid = entry.paid, refund_owed = entry.refund_owed, currency = entry.currency,
         already = entry.already }

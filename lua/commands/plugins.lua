@@ -113,7 +113,8 @@ end
 
 -- ---- Changing a record ------------------------------------------------------------------
 
---- Returns the response to a change of a plugin: its identity and state, added to the fields in `extra`.
+--- Builds the response to a change of a plugin, by adding the plugin's name, version, revision, hash and `enabled` flag
+--- to `extra`.
 local function change_response(record, extra)
     extra = extra or {}
     extra.name, extra.version, extra.revision = record.name, record.manifest.version, record.revision
@@ -240,7 +241,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
     audit.record(tx, "plugin", "installed", name, { revision = revision.revision, version = manifest.version })
-    if #stored >= REVISIONS_STORED then -- A rollback needs the revision that was just replaced.
+    if #stored >= REVISIONS_STORED then -- Delete the oldest, but keep the replaced revision for a rollback.
         drop_revision(tx, name, stored[stored[1].revision == revision.previous and 2 or 1].revision)
     end
     return record
@@ -349,7 +350,7 @@ local function remove(tx, req)
     return { name = name, removed = true, purged = purged, data_left = has_data(tx, name) }
 end
 
---- The arguments that only some verbs accept.
+--- Maps each argument that only some `plugin` subcommands accept to the set of those subcommands.
 local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback = true }, unset = { set = true },
     purge = { remove = true } }
 

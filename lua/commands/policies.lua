@@ -98,7 +98,8 @@ local function previous(tx, version)
     return version > 0 and version - 1 or nil
 end
 
--- Returns the version that a rollback request restores if `version` is the newest one, or nil if there is none.
+-- Returns the policy version that a rollback request would restore, or nil if there is none. `version` is the newest
+-- version at the time of the request.
 local function restored(tx, req, version)
     return req.version or version > 0 and tx:policy_record(version) and previous(tx, version) or nil
 end
@@ -185,7 +186,7 @@ local function default_files(tx)
     local former, files = {}, {}
     for old, new in pairs(require "engine.former_names") do former[new] = old end
     local sources = tx:policy_default()
-    for name, text in pairs(sources) do -- A file with only newer commands needs modules that older releases lack.
+    for name, text in pairs(sources) do -- Omit files with only commands from 0.3.0 on: older nodes cannot load them.
         if text:find 'since = "' and not text:find 'since = "0%.[12]%.' then sources[name] = nil end
     end
     for name, text in pairs(sources) do

@@ -18,8 +18,8 @@ local function need_list(tx, id)
     return list
 end
 
---- Returns the definitions of a price list's promotion codes, by name. It omits a code that has since been removed or
---- replaced by another command.
+--- Returns the definitions of a price list's promotion codes, by name. It omits a code that `remove-code` has deleted
+--- or `set-code` has replaced.
 local function codes_of(tx, id, list)
     local out = {}
     for _, name in ipairs(list and list.codes or {}) do
@@ -105,8 +105,8 @@ local function replace_codes(tx, id, list, specs, previous)
     end
 end
 
---- Summarizes a price list for the audit trail, with one text for each price, fee, tax and promotion code. Codes appear
---- by number, so that the trail does not reveal them.
+--- Summarizes a price list for the audit trail, with one text for each price, fee, tax and promotion code. Codes are
+--- secret, so they appear as "code 1", "code 2" and so on.
 local function summary_of(list, codes)
     if not list then return {} end
     local definition, out = format().describe(list, codes), { currency = list.currency }

@@ -1,10 +1,11 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 
--- Older nodes lack this module. A policy's copy of this file defines no command there, so they use their own `prices`.
+-- Older nodes lack engine.event_prices. On them, a policy's copy of this file defines no command, so their built-in
+-- `prices` stays in effect.
 local is_supported, event_prices = pcall(require, "engine.event_prices")
 if not is_supported then return {} end
 
---- Implements `prices`.
+--- Implements `prices`, which returns an event's ticket prices, fees and taxes.
 local function prices(tx, req)
     local event = req.event
     if req.staff and not require("engine.price_lists").is_staff(tx.user) then

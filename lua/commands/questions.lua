@@ -1,6 +1,8 @@
 --- The commands for questions and for the shop: questions, set-answers, guest-forms and shop-features.
 ---
 --- The engine's modules are loaded on use, because a copy of this file must load on older nodes.
+
+--- Implements `questions`, which lists the questions that buyers answer for an event.
 local function questions(tx, req)
     local out = json.list {}
     for i, one in ipairs(require("engine.questions").of(tx, req.event)) do

@@ -17,8 +17,8 @@ local function check_owner(tx, req)
     end
 end
 
--- Implements `tickets`, which lists an order's tickets and whether each was admitted. The order's ID is raw JSON,
--- because otherwise the engine would respond to a repeated request with the order itself.
+-- Implements `tickets`, which lists an order's tickets and whether each was admitted. The ID in `order` is encoded as
+-- raw JSON. With a plain ID there, the engine would answer a retry with the whole order instead.
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets

@@ -51,8 +51,8 @@ local function wait_again(tx, req)
     return order and helpers.with(tx, order, out) or out
 end
 
--- Rejects the request if the rules would never allow seats to be offered to this customer. The rules are evaluated as
--- they will be at the time of an offer: with the request's codes, and without the current user's roles.
+-- Rejects the request if the rules would never allow seats to be offered to this customer. The rules are evaluated in
+-- the same way as for a waiting-list offer: with the request's codes, and without the current user's roles.
 local function judge(tx, req)
     tx:with_codes(req.code or {}, tx.now)
     local granted, denial = tx:judge { verb = "wait", event = req.event, customer = req.customer,

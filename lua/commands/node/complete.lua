@@ -4,12 +4,12 @@ local node = ...
 
 local CANDIDATES_MAX = 2000 -- More candidates than this are of no use.
 
--- For each command, the statuses of the seats that are worth offering.
+-- For each command, the statuses of the seats that tab completion suggests.
 local SEAT_STATUSES = {
     hold = { free = true }, book = { free = true }, block = { free = true }, wait = {},
     unblock = { blocked = true }, ["cancel-seat"] = { held = true, booked = true },
 }
--- For each command, the statuses of the orders that are worth offering.
+-- For each command, the statuses of the orders that tab completion suggests.
 local ORDER_STATUSES = {
     confirm = { held = true }, extend = { held = true }, release = { held = true },
     cancel = { held = true, booked = true }, move = { held = true, booked = true },
@@ -140,8 +140,8 @@ local function seats_of_order(items, id)
     return order and order.seats and order.seats[1] and order.seats[1].event
 end
 
---- Adds an event's seats and areas to the candidates, each prefixed with `before`. `wanted` is an optional set of
---- statuses.
+--- Adds an event's seats and areas to the candidates, each prefixed with `before`. If `wanted` is given, only seats
+--- whose status is in that set are added.
 local function seats_of_event(items, event, wanted, before)
     local view = event and usher.seats { event, full = true }
     for _, row in ipairs(view and view.rows or {}) do

@@ -3,7 +3,7 @@ local node = ...
 
 local COLUMNS = { "index", "term", "time", "user", "what" }
 
-local LIST_MAX = 1000 -- A response ends after the entry that reaches this many rows.
+local LIST_MAX = 1000 -- Once a response has this many rows, no further log entry is added.
 
 --- Truncates a long argument to 80 bytes without splitting a UTF-8 character.
 local function shorten(word)

@@ -143,7 +143,7 @@ local function print_forecast(ctx, plus, minus, lost)
         describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
 end
 
---- Returns two values for the member at `address`: 1 if it is a reachable voter or else 0, and the member itself.
+--- Returns how many reachable voters the cluster loses without the member at `address` (1 or 0), and that member.
 --- Returns nil if no member has this address.
 local function reachable_of(address)
     for _, member in ipairs(node.members()) do

@@ -122,7 +122,7 @@ local function parse_groups(kind, text)
     return names, chosen
 end
 
---- Returns a sorted copy of list[first..last]. Unlike table.sort, it lets the node pause the command in between.
+--- Returns a sorted copy of list[first..last]. Unlike table.sort, it can be paused to run other requests.
 local function merge_sort(list, first, last)
     if last <= first then return { list[first] } end
     local middle = (first + last) // 2
@@ -222,7 +222,7 @@ local function report(kind)
         elseif req.csv and (req.limit or req.after) then
             reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
         end
-        -- Like every local read, this waits until the node has applied the caller's own writes.
+        -- This empty lookup only waits until the node has applied the caller's earlier writes.
         local ready, message, code, hint = usher.call("usher:lookup-orders", {})
         if not ready then return nil, message, code, hint end
         if node.status().feature_level < 3 then

@@ -53,7 +53,7 @@ local function search(ctx, req)
     if limit < 1 or limit > LIMIT_MAX then
         return nil, ("--limit must be between 1 and %d"):format(LIMIT_MAX), "BADARG"
     end
-    -- Like every local read, this waits until the node has applied the caller's own writes.
+    -- This empty lookup only waits until the node has applied the caller's earlier writes.
     local orders, message, code, hint = usher.call("usher:lookup-orders", {})
     if not orders then return nil, message, code, hint end
     local ids, more = { order_of_ticket(text) }, false

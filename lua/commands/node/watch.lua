@@ -26,8 +26,8 @@ local function follow(ctx, feed, from, event)
     end
 end
 
---- Sends the changes of all events until the feed fails. One entry can change several events, so a client that switches
---- to another node resumes after the last entry that it has received completely.
+--- Sends the changes of all events until the feed fails. One log entry can change several events. A client that
+--- switches to another node is therefore told to resume after the last log entry whose changes it has all received.
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
@@ -63,7 +63,8 @@ end
 --- Streams an event's seat map and then its changes, and starts again if the feed is interrupted.
 local function watch_one(ctx, event)
     while true do
-        -- Subscribe before reading the seats, so that no change is missed. The index filters out duplicates.
+        -- Subscribe before reading the seats, so that no change is missed. Changes up to `seats.index` are skipped
+        -- later.
         local feed <close> = node.feed("changes", event)
         local seats, message, code = usher.seats { event, full = true }
         if not seats then return nil, message, code end

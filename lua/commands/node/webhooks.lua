@@ -10,6 +10,7 @@ local function row_of(webhook)
         since = known.since, last = known.last, last_at = known.last_at, next = known.next }
 end
 
+--- Returns the webhook with this name from `list`, or nil, message, code and hint.
 ---@return table|nil webhook, string? message, string? code, string? hint
 local function find(list, name)
     local names = {}
@@ -40,7 +41,7 @@ local function test(webhook)
         ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = tostring(seconds),
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
-    response = response or status and { status = status, body = "" } -- only the status counts, as for real messages
+    response = response or status and { status = status, body = "" } -- The body is optional.
     if not response then return nil, message, code, hint end
     if response.status // 100 ~= 2 then
         local why = response.body ~= "" and ": " .. response.body:sub(1, 200) or ""
