@@ -14,8 +14,8 @@ function M.key(place)
     return ("%s:%s=%s"):format(place.event.id, place.area.label, place.type or "")
 end
 
---- Returns the check-ins for the seats and standing areas that the order currently has. The result maps each M.key to {
---- at = ms, door = name, count = n }.
+--- Returns the check-ins for the seats and standing areas that the order currently has. The result maps M.key(place) to
+--- the time (`at`), the `door` and the `count` of people admitted.
 ---@param order Order
 ---@return table<string, table>
 function M.read(tx, order)

@@ -6,7 +6,8 @@ local M = {}
 local TRIES = 32 -- The maximum number of seat blocks to evaluate.
 local AREA_TRIES = 8 -- The maximum number of other areas to evaluate.
 local USED_MAX = 10 -- Skip the search once the transaction has used this percentage of its budget.
--- With more free seats than this, search from the front row, because sorting by distance would cost too much.
+-- If an event has more free seats than this, the search for alternative seats starts at the front row, because sorting
+-- by distance would cost too much.
 local NEAREST_MAX = 2000
 
 -- Returns the events of the requested seats, a map from each label to its position in the request, and the number of
@@ -207,7 +208,7 @@ end
 
 --- Suggests another standing area to replace the rejected one. Returns the suggestion as command arguments, or nil. It
 --- prefers an area with the same category and price, then one with the same category, and then any area. Among equals,
---- it picks the closest in chart order. The rules and the price function accept the suggestion.
+--- it picks the closest in chart order. It suggests only an area that the rules allow and that has a price.
 ---@param tx Tx
 ---@param request AreaRequest
 ---@param label string|nil The name of the area that the rejection refers to.

@@ -201,7 +201,7 @@ local function stored_for(order, tickets)
     local out, old, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
     local used = {}
     for _, key_of in ipairs { M.key_of, function(place) return place.event.id end } do
-        local unused = {} -- Maps a key to the positions of the order's tickets, last first.
+        local unused = {} -- Maps each key to the positions of the old tickets that are not matched yet, last first.
         for k = #old, 1, -1 do
             local key = key_of(old[k])
             unused[key] = unused[key] or {}

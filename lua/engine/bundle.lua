@@ -1,8 +1,9 @@
 --- Loads the Lua files of a policy or a plugin, in the policy VM or a script VM.
 ---
---- Each bundle has its own `require`, its own instances of its modules, and read-only globals. In its main file,
---- reading an unknown global is an error. Its other files may be ordinary Lua libraries, which test for optional
---- features, so they also see `_G` and placeholders for the standard functions that the sandbox leaves out.
+--- The files of one policy or plugin are called a bundle. Bundles do not share `require` or loaded modules, and their
+--- globals are read-only. In a bundle's main file, reading an unknown global is an error. The other files may be
+--- ordinary Lua libraries that test for optional features, so those files also see `_G` and placeholders for the
+--- standard functions that the sandbox leaves out.
 local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
@@ -18,7 +19,7 @@ end
 local MISSING_LIBRARIES = { coroutine = true, debug = true, io = true, os = true }
 local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "warn" }
 
---- Libraries call these functions of `debug` whenever they exist, so they get harmless versions.
+--- Harmless replacements for the `debug` functions that third-party libraries call whenever those functions exist.
 local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }
 
 --- Returns a function that always raises the formatted error.
@@ -66,7 +67,7 @@ local function module_environment(globals, chunks, loaded, try_require)
     own.xpcall = late_xpcall
     own.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
         searchpath = failing "there is no package.searchpath in the sandbox" }
-    -- Libraries add missing functions to `_G`, so each bundle has its own, which it may change.
+    -- Some libraries add missing functions to `_G`, so each policy or plugin gets a separate, writable `_G` table.
     local writable = copy_of(own)
     own._G, writable._G = writable, writable
     return lock(setmetatable(own, { __index = function(_, name)
@@ -107,7 +108,7 @@ function M.run(options, main)
             local compiled, chunk = pcall(chunks.compile, files[file], prefix .. file, module_env)
             if not compiled then return false, chunk end
             return pcall(chunk, name)
-        elseif name == "cjson" or name == "cjson.safe" then -- Each bundle has its own settings for it.
+        elseif name == "cjson" or name == "cjson.safe" then -- A new instance keeps cjson's settings per bundle.
             return true, options.builtin("engine." .. name).new()
         elseif STANDARD[name] then
             return true, module_env[name]
@@ -115,7 +116,8 @@ function M.run(options, main)
         return false, ("module '%s' not found: there is no %s.lua in the bundle"):format(name, path)
     end
 
-    -- Implements `require` in the form that chunks.raising expects.
+    -- Implements `require` without raising errors. Returns true and the module, or false, the error and whether to
+    -- report that error at the caller's line. chunks.raising turns these results into a normal `require`.
     function try_require(name)
         if type(name) ~= "string" or name == "" then return false, "require: invalid module name", true end
         if loaded[name] ~= nil then return true, loaded[name] end

@@ -52,7 +52,7 @@ end
 local function reported(settings, field)
     local value = settings[field]
     if value == "on" or value == "off" then return value == "on" end
-    return value or 14 -- only `precision` can be unset
+    return value or 14 -- Only `precision` can be unset, and 14 is lua-cjson's default for it.
 end
 
 --- Returns the cjson configuration function called `name`. That function stores each argument that is not nil in
@@ -89,6 +89,7 @@ end
 -- The decoder itself rejects JSON that is nested more deeply than this (JSON_DEPTH_MAX).
 local DECODER_DEPTH_MAX = 64
 
+--- Returns a new cjson module with its own settings, which start at the defaults.
 ---@return table cjson
 local function new_instance()
     local settings = default_settings()

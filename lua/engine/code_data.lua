@@ -75,7 +75,7 @@ end
 
 local COUNT, TIME = { is_count, "a whole number, 1 or more" }, { is_time, 'a time such as "2026-05-01 10:00"' }
 
---- For each field of a definition: a test of its value, and a description of the valid values.
+--- For each field of a code's definition: a test of its value, and a description of the valid values.
 local FIELDS = {
     amount = { is_count, "a whole number of minor units, 1 or more" },
     percent = { is_percent, "a number above 0 and up to 100, with at most three decimals" },
@@ -96,7 +96,7 @@ local NOT_FOR = {
     access = { "amount", "percent", "currency", "text" },
 }
 
--- Returns an error message if a field of the definition is unknown or invalid.
+-- Returns an error message if a field of a code's definition is unknown or invalid.
 local function field_error(spec)
     if type(spec) ~= "table" then return "a code's definition must be a table" end
     if not NOT_FOR[spec.kind] then return 'kind must be "voucher", "pass", "gift-card" or "access"' end
@@ -112,7 +112,7 @@ local function field_error(spec)
     end
 end
 
--- Returns an error message if the fields of a normalized definition contradict each other.
+-- Returns an error message if the fields of a code's normalized definition contradict each other.
 local function combination_error(code)
     if code.kind == "voucher" and (code.amount == nil) == (code.percent == nil) then
         return "a voucher needs either amount or percent"
@@ -124,7 +124,8 @@ local function combination_error(code)
     if code.from and code.to and code.to <= code.from then return "the code ends before it begins" end
 end
 
---- Validates a definition. Returns a copy with the defaults filled in and times in milliseconds, or nil and a message.
+--- Validates a code's definition. Returns a copy with the defaults filled in and times in milliseconds, or nil and a
+--- message.
 ---@param name string The code in its normal form.
 ---@param spec CodeSpec
 ---@return CodeSpec|nil
@@ -196,7 +197,7 @@ function M.set_currency(tx, name, currency)
     if tx:get(CURRENCY .. name) ~= currency then tx:set(CURRENCY .. name, currency) end
 end
 
---- Returns a code's definition together with its current use, or nil if there is no such code.
+--- Returns a code's definition with the fields `used` and `left` added, or nil if there is no such code.
 ---@param name string The code in its normal form.
 ---@return Code|nil
 function M.describe(tx, name)

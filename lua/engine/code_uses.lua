@@ -118,7 +118,8 @@ end
 ---@field places Place[]
 ---@field given? boolean True if the order is being transferred to `customer`.
 
--- Returns how often the customer's other orders use the code.
+-- Returns how many uses of a code the customer's other held or booked orders have. A per-ticket code counts each
+-- ticket. A per-order code counts once for all orders that were split from the same purchase.
 local function customer_uses(tx, request, use)
     local count, purchases = 0, { [use.purchase or ""] = true }
     for order in tx:each_order { customer = request.customer, status = "live" } do
@@ -238,7 +239,7 @@ local function with_discounts(own)
     return function(tx, ask, event)
         local list, rest = M.discounts(planned_uses(tx, ask.order), event == ask.seats[1].event), fixed
         if type(own) == "function" then rest = own(tx, ask, event) end
-        if #list == 0 or not charges.read(rest) then return rest end -- The caller reports invalid charges.
+        if #list == 0 or not charges.read(rest) then return rest end -- If `rest` is invalid, the caller reports it.
         if #list + #(rest or {}) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
         end
@@ -395,7 +396,7 @@ end
 
 local HOOKS = {
     take = function(tx, order)
-        end_uses(tx, order) -- A late confirmation is a new sale under an old ID.
+        end_uses(tx, order) -- Confirming an expired hold reuses its ID, so first clear its earlier code uses.
         update(tx, order)
     end,
     confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
@@ -406,7 +407,8 @@ local HOOKS = {
 
 local function prepended(first, list) return table.move(list, 1, #list, 2, { first }) end
 
--- Returns a ruleset's hooks `own`, combined with this module's hooks. This module's hook runs first.
+-- Returns a ruleset's hooks (`own`) combined with the hooks that apply and count voucher codes. Where both have a hook
+-- of the same name, the one for codes runs first.
 local function with_hooks(own)
     local out = {}
     for name, hook in pairs(own) do out[name] = hook end

@@ -67,6 +67,7 @@ local function summary_of(value)
     return parts[1] and shortened("{ " .. table.concat(parts, ", ") .. " }") or "{}"
 end
 
+--- Returns how the debugger shows a variable: its name, its type, a one-line summary and whether it can be expanded.
 ---@return DebugValue
 local function describe(name, value)
     local kind = type(value)

@@ -76,7 +76,8 @@ function M.run(tx, req, command, customer)
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
     check_events(tx, req, command, order)
-    -- With an external checkout, sending the contact details is the guest's last request before the payment.
+    -- Required questions must be answered when the guest books the hold or sends contact details. With an external
+    -- checkout, sending those details is the guest's last request before the payment.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
     local response, message, code = command.run(tx, req)
     if completes and message == nil then answers.require_all(tx, order) end

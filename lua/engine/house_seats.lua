@@ -9,7 +9,7 @@ local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
 local RUN_PREFIX = "\1house-run/"
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
-local EVENTS_PER_TICK = 16 -- Each release may serve a waiting list in the same transaction.
+local EVENTS_PER_TICK = 16 -- It is small, because releasing seats may also start offers to a waiting list.
 local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a tick ends.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
@@ -53,7 +53,8 @@ function M.keep(tx, event, labels, before_ms)
     return skipped
 end
 
---- Returns whether an event starts late enough for seats to be kept until `before_ms` before its start.
+--- Returns whether house seats can still be blocked at an event. The event must not be cancelled, and the release time,
+--- `before_ms` before its start, must be in the future.
 ---@param tx Tx
 ---@param event Event
 ---@param before_ms integer
@@ -62,7 +63,7 @@ function M.can_keep(tx, event, before_ms)
     return event.starts_at ~= nil and event.starts_at - before_ms > tx.now and not event.attributes.cancelled
 end
 
---- Changes which house seats the new dates of a production get.
+--- Changes which seats are blocked as house seats on dates that are added to a production later.
 ---@param tx Tx
 ---@param production_id string
 ---@param labels string[] The seats to change. An empty list removes all of them.

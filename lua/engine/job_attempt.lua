@@ -10,7 +10,8 @@ local function delay_ms(delay)
     return ms and ms >= 0 and ms <= DELAY_MS_MAX and math.tointeger(ms) or nil
 end
 
---- Returns the text of an error value, which may be a rejection.
+--- Returns the message of an error, which may be a string or a table with `message`, as valid UTF-8 of at most 1,000
+--- bytes.
 local function message_of(problem)
     local text = tostring(type(problem) == "table" and problem.message or problem)
     local valid, at = utf8.len(text)

@@ -27,7 +27,8 @@ function M.hold_ttl(tx, places)
     return least
 end
 
---- Returns the order's first event that does not have `late_confirm`, or nil if all of them have it.
+--- Returns the order's first event that does not allow confirming an expired hold (the setting `late_confirm`), or nil
+--- if all of its events allow that.
 ---@param order Order
 ---@return Event|nil
 function M.never_late(tx, order)

@@ -32,7 +32,7 @@ local M = {}
 ---@field resolved? boolean Whether staff have dealt with an unmatched payment.
 
 local ATTEMPT_PREFIX, UNMATCHED_PREFIX = "\1payment:", "\1payment-unmatched:"
-local KEEP_MS = 400 * 86400000 -- Card payments can be disputed for about a year.
+local KEEP_MS = 400 * 86400000 -- How long attempts are kept. Card payments can be disputed for about a year.
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
@@ -78,7 +78,7 @@ function M.list(tx, filter, after, limit)
     return attempts
 end
 
---- Writes the attempt and its index keys, or deletes them if `keep` is nil.
+--- Stores a payment attempt and its index keys if `keep` is true, and deletes them if `keep` is nil.
 local function write(tx, attempt, keep)
     local id = attempt.payment
     tx:set(ATTEMPT_PREFIX .. id, keep and attempt)
@@ -118,8 +118,8 @@ function M.update_lock(tx, order, retry_ms)
         end
     end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    -- The expiry time that the hold would have without the lock. If the order's expiry differs from the lock's, the
-    -- lock did not set it, so it is the hold's own.
+    -- `own_expiry` is when the hold would expire without the payment lock. If the order expires together with the lock,
+    -- that time was saved in the lock. Otherwise it is the order's current expiry time.
     local own_expiry = is_held and (order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at)
     local is_due = (is_held or order.status == "booked") and order.balance > 0
     tx:set_order_field(order, "payment_lock",

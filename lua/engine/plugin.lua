@@ -167,7 +167,7 @@ local SECTIONS = {
     shop = shop.read,
     timers = routes.read_timers,
     routes = routes.read_routes,
-    page = unchanged, -- `load` validates it, because it refers to files.
+    page = unchanged, -- M.load validates this section, because that needs the plugin's files.
 }
 
 local KEYS = { name = true, version = true, summary = true, price = true }
@@ -215,7 +215,7 @@ function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
     local declared
-    -- Each VM validates the commands of its own kind after loading, so `command` only passes them through.
+    -- `command{...}` returns its argument unchanged here. The VM that will run a command validates it after loading.
     local globals = { policy = false, command = unchanged, rule = policy.rule, deny = policy.deny,
         plugin = function(spec)
             declared = spec
@@ -245,7 +245,7 @@ local function map(list, f)
     return out
 end
 
---- Returns the manifest of a definition: everything that can be known about the plugin without running it, as data.
+--- Returns a plugin's manifest: a summary of its definition that has only plain data and no functions.
 ---@param definition table
 ---@return table manifest
 function M.manifest(definition)

@@ -15,7 +15,7 @@ local M = {}
 local KEYS = { menu = true, slots = true }
 local SLOTS = { list = true, event = true, checkout = true, ticket = true }
 local MENU_ENTRIES_MAX, LABEL_BYTES_MAX = 8, 60
-local FILE_REQUESTS_PER_MINUTE = 6000 -- Many buyers can share one address.
+local FILE_REQUESTS_PER_MINUTE = 6000 -- The limit per IP address is high, because many buyers can share one.
 
 local UTF8 = "; charset=utf-8"
 local CONTENT_TYPES = { css = "text/css" .. UTF8, html = "text/html" .. UTF8, js = "text/javascript" .. UTF8,

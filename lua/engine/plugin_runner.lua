@@ -116,8 +116,8 @@ local function new_tx(record)
     end }))
 end
 
---- Returns a deep copy of one field of the booking request that rules evaluate. An entry for a suggested alternative
---- seat inherits that seat's fields through a metatable, and the copy also inherits them.
+--- Returns a deep copy of one field of a booking request, for a plugin's rule. Some tables in a request stand for a
+--- seat and read their missing fields from it through a metatable. Their copies do the same.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -146,7 +146,9 @@ local function prepare_rule(original, name, guard)
     local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
     out.fail = guard(what, function(message) error(message, 0) end)
-    local last_ask, last_event, view -- tx:best calls `seat` for many seats with one ask, on which a rule may cache.
+    -- The proxy `view` is reused while the request stays the same, because tx:best calls `seat` many times, and a rule
+    -- may cache values in the request.
+    local last_ask, last_event, view
     for _, member in ipairs { "check", "seat" } do
         local f = original[member]
         if f then
@@ -190,11 +192,12 @@ end
 local function prepare_command(original, guard)
     local what = ("command %s"):format(original.name)
     local out = copy(original, function(f) return guard(what, f) end)
-    out.since = nil -- It would rank the command as a built-in one.
+    out.since = nil -- A command that has `since` would be treated as a built-in command.
     return out
 end
 
---- Returns the hooks, rules, commands and questions of a definition, with every function bound to the plugin's `tx`.
+--- Returns a plugin's hooks, rules, commands and questions, with each function wrapped so that it receives the plugin's
+--- restricted `tx`.
 local function prepare(record, definition)
     local tx = new_tx(record)
     local function guard(what, f, is_hook) return M.native.guard(f, tx, what, is_hook) end

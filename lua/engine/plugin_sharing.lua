@@ -19,7 +19,7 @@ local function reachable_variables(describe, roots)
     for _, value in ipairs(queue) do
         if type(value) == "table" then
             for _, member in next, value do
-                if #queue < 10000 then visit(member) end -- A larger table holds data, not code.
+                if #queue < 10000 then visit(member) end -- This limit skips most of a large data table.
             end
         else
             local file, first, last, upvalues = describe(value)
@@ -62,7 +62,8 @@ local function changes_field(line, name)
         or code:find("table%.remove%(%s*" .. name .. "[,.)]")
 end
 
---- Returns the number of a line within the ranges in `users` that assigns to the variable `name` or its fields, or nil.
+--- Returns the number of a source line that assigns to the variable `name` or its fields, or nil. It considers only the
+--- { first, last } line ranges in `users`, which are the functions that refer to the variable.
 local function changing_line(compile, lines, name, users)
     local line = assigning_line(compile, lines, name)
     if line and is_inside(users, line) then return line end

@@ -24,7 +24,7 @@ local MEMBERS = {
     waiting_route = ROUTE,
 }
 
---- Returns the value of a member, or raises an error if it is invalid.
+--- Returns `value` if it is nil or valid for the field `key` of a plugin's `shop` section. Otherwise raises an error.
 local function checked(section_name, key, value)
     if value == nil or MEMBERS[key].accepts(value) then return value end
     error(("%s.%s must be %s"):format(section_name, key, MEMBERS[key].expected), 0)

@@ -102,7 +102,8 @@ M.makers = {}
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
 
---- Raises an error if `value` is a built-in constructor that the policy passed without calling it.
+--- Raises an error if `value` is a function of usher.rules that the policy forgot to call, such as `rules.window`
+--- instead of `rules.window(...)`.
 local function check_called(what, value, level)
     local name = type(value) == "function" and M.makers[value]
     if name then raise(level + 1, "%s is the function %s: call it", what, name) end

@@ -62,7 +62,8 @@ function M.ticket_price(list, category, kind)
 end
 
 --- Returns a list's fees and taxes as charges. Percentage fees come first, so that they apply only to the tickets, and
---- taxes come last, so that they cover the fees. Percentages of the same kind never compound.
+--- taxes come last, so that they cover the fees. A percentage fee never applies to another fee, and an added tax never
+--- applies to another added tax.
 ---@param list StoredPriceList
 ---@return Charge[]
 function M.charges_of(list)

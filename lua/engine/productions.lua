@@ -94,7 +94,8 @@ end
 
 local function index_position(time) return ("%015d:"):format(math.max(0, math.min(time, TIME_MAX))) end
 
---- Adds a production to both indexes by end time if `present` is true, and removes it from them if `present` is nil.
+--- Adds a production to the two indexes by end time (ascending and descending) if `present` is true, and removes it
+--- from them if `present` is nil.
 local function set_indexed(tx, production, present)
     if not production.ends_at then return end
     tx:set(ENDS .. index_position(production.ends_at) .. production.id, present)

@@ -43,7 +43,7 @@ local Ask = {}
 -- Fields of the booking request (`ask`) that few rules read. Each is computed on first access.
 local LAZY = {
     user = function(tx) return tx.user end,
-    codes = function(tx, ask) -- Confirming an expired order is a new sale, so its old codes do not count.
+    codes = function(tx, ask) -- An expired order's earlier codes are ignored, because confirming it is a new sale.
         local status = ask.order and ask.order.status
         return tx:codes((status == "held" or status == "booked") and ask.order or nil)
     end,
@@ -119,7 +119,7 @@ function Ask:ticket_answers(place)
     return self.answers_by_place[answers.key_of(place)] or { {} }
 end
 
---- Returns the places that are at `event`, and their total count.
+--- Returns the seats and standing areas in `places` that belong to `event`, and their total number of tickets.
 local function at_event(places, event)
     local out, size = {}, 0
     for _, place in ipairs(places) do
@@ -179,8 +179,9 @@ local function changes_event(ask, event)
     return not same_places(before, after)
 end
 
--- Returns the events at which to evaluate the request. A move is evaluated only where it changes something, because
--- another leg of the journey may already have departed. A move that changes nothing is evaluated at all events.
+-- Returns the events whose rules must run for a request. A move is evaluated only at the events where it changes
+-- something, because another event of the order, such as the first leg of a journey, may already have started. A move
+-- that changes nothing is evaluated at all events.
 local function events_to_evaluate(ask, events)
     if ask.verb ~= "reseat" or not ask.order then return events end
     local some = {}
@@ -218,11 +219,11 @@ end
 ---@type fun(f: function): string
 M.where = nil
 
---- Charges the Lua instructions that run next to the rule with this name. The VM sets this field.
+--- Tells the VM which rule runs next, so that the Lua instructions are counted for that rule. The VM sets this field.
 ---@type fun(name: string)
 M.begin_rule = nil
 
---- Implements `total` of engine/charges.lua. The VM sets this field.
+--- The C function that computes an order's total from its ticket prices and charges. The VM sets this field.
 ---@type fun(charges: table[], prices: integer[]): integer, integer[]
 M.order_total = nil
 
@@ -441,12 +442,12 @@ local function ask_with_seats(ask, seats)
         if not gained[place.seat] then one.seats[#one.seats + 1] = place end
     end
     for _, place in ipairs(one.gains) do one.seats[#one.seats + 1] = place end
-    local size = rawget(ask, "size") -- A multi-event ask has no `size`: it is computed per event.
+    local size = rawget(ask, "size") -- The number of tickets. It is nil if the request spans several events.
     one.size = size and size - #ask.gains + #seats
     return one
 end
 
--- Resolves the seats that a rule suggests, which may be given as labels.
+-- Converts the labels in a rule's list of suggested seats to Seat objects. Other entries are returned unchanged.
 local function resolve_seats(ask, list)
     local out = {}
     for i, seat in ipairs(list) do out[i] = type(seat) == "string" and ask.event:seat(seat) or seat end
@@ -548,7 +549,7 @@ function M.alternative(tx, ask, denial)
             numbered = numbered and place.seat ~= nil
             one_type = one_type and place.type == ask.gains[1].type
         end
-        -- Mixed ticket types cannot be assigned to a block of a different size.
+        -- Drop the rule's suggestion if it has another number of seats, because mixed ticket types cannot be mapped.
         if not one_type and type(denial.alternative) == "table" and #denial.alternative ~= #ask.gains then
             denial.alternative = nil
         end

@@ -47,7 +47,8 @@ local function period_of(production, event)
         closes_at = event.starts_at and event.starts_at - (production.online_until or 0) * 60000 }
 end
 
---- Returns how a period restricts the sale at the time `now`, or nil if it does not.
+--- Returns the sale state ("scheduled", "presale" or "closed") that a sale period gives at the time `now`. Returns nil
+--- while the general sale is open.
 ---@return Sale|nil
 local function restriction_in(period, now)
     if period.closes_at and now >= period.closes_at then return { state = "closed" } end
@@ -84,7 +85,8 @@ end
 
 local STRICTNESS = { presale = 1, scheduled = 2, closed = 3 }
 
---- Returns the stricter of two restrictions, either of which may be nil.
+--- Returns whichever of two sale states, such as "presale" and "closed", restricts the sale more. Of two equal states,
+--- it returns the one whose general sale starts later (`at`). Either may be nil.
 local function stricter(a, b)
     if not (a and b) then return a or b end
     if a.state == b.state then return (b.at or math.maxinteger) > (a.at or math.maxinteger) and b or a end

@@ -49,7 +49,7 @@ end
 ---@field scanned? boolean True if the ticket's own code was scanned.
 
 --- Returns when and where each used ticket was admitted, by the ticket's position in the order. The command `admit`
---- names no tickets, so its check-ins are assigned to the first unscanned tickets of each place.
+--- records only a count for each seat or area, so its check-ins are assigned to the first unscanned tickets there.
 ---@param order Order
 ---@param check_ins table<string, table> The result of admissions.read.
 ---@return table<integer, Entry>

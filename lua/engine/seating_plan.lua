@@ -1,4 +1,4 @@
---- Converts a seating plan in any supported form into the table that tx:chart_put() takes.
+--- Converts a seating plan in any supported format into the table that tx:chart_put() takes.
 ---
 --- The reader never guesses silently. Every cell and line is either understood or reported with its position: as an
 --- error that says what to write, or as a note. A seat number that the plan gives is never changed.
@@ -78,7 +78,7 @@ local function give_labels(plan, notes)
     labels.give(rows, taken, notes)
 end
 
---- Returns a row without the fields that only the readers need.
+--- Returns a parsed row as tx:chart_put() takes it, without the fields that were needed only during parsing.
 local function finished_row(row)
     if type(row.seats) == "table" then
         for _, seat in ipairs(row.seats) do seat.number = nil end
@@ -98,7 +98,7 @@ local function reject_options(options, what, ...)
     end
 end
 
---- Passes the plan to its reader. Returns its rows, its areas, and whether it is in one of Usher's own JSON forms.
+--- Detects a plan's format and parses it. Returns its rows, its areas, and whether the format is Usher's own JSON.
 --- The other readers are loaded on first use, because most policy VMs never need them.
 local function read_source(source, options, notes)
     local is_text = type(source) == "string"

@@ -85,7 +85,7 @@ local function owe_refund(tx, attempt, payment)
 end
 
 --- Calls `step`, and returns nil if it succeeds. If it is rejected, undoes it and returns the rejection's message.
---- A bug in a policy or plugin is raised again, so that the caller retries and the buyer keeps the seats.
+--- Any other error, such as a bug in a policy, is raised again, so that settling is retried instead of refunding.
 local function rejection_of(step, tx, attempt, payment)
     local succeeded, problem = tx:attempt(step, tx, attempt, payment)
     tx:with_codes(nil)

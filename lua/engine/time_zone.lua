@@ -22,7 +22,7 @@ local function tzdata() return require "engine.tzdata" end
 ---@return string? hint
 function M.check(zone) return tzdata().check(zone) end
 
---- Returns the zone with that name, or nil if there is none.
+--- Returns `name` if it is a time zone that can be loaded, and nil otherwise.
 ---@param name string
 ---@return string? zone
 function M.named(name) return M.check(name) and name or nil end
@@ -59,7 +59,7 @@ end
 ---@param days integer negative for earlier days
 ---@return integer ms
 function M.add_days(zone, ms, days)
-    if days == 0 then return ms end -- `ms` may be the second occurrence of its time
+    if days == 0 then return ms end -- Converting could shift a time that occurs twice when the clocks go back.
     local seconds = ms // 1000
     return assert(tzdata().utc(zone, seconds + M.offset(zone, seconds) + days * 86400)) * 1000 + ms % 1000
 end

@@ -38,7 +38,7 @@ local function key_of(event, number) return ("%s%012d"):format(prefix_of(event),
 local function index_prefix(event_id) return "waitc:" .. event_id .. ":" end
 local function index_key(event_id, customer) return index_prefix(event_id) .. customer end
 
--- Returns the entry stored under `key`, or nil if there is no valid entry.
+-- Returns the waiting-list entry that is stored under `key`, or nil if there is no valid entry.
 local function read_entry(tx, key)
     local wait = tx:get(key)
     if type(wait) == "table" and type(wait.customer) == "string"
@@ -60,7 +60,8 @@ function M.list(tx, event, after, most)
     return out
 end
 
--- Returns the range of entry numbers that are in the customer index. It includes `from` and excludes `to`.
+-- Returns the range of waiting-list entry numbers that the index by customer covers. The range includes `from` and
+-- excludes `to`.
 local function indexed_range(tx)
     local known = tx:get "waitc"
     if type(known) == "table" and math.type(known.from) == "integer" and math.type(known.to) == "integer" then
@@ -98,7 +99,7 @@ local function indexed_entry(tx, event, customer)
     return wait and wait.customer == customer and wait or nil
 end
 
--- Scans the keys between `after` and `stop`, both exclusive, for the customer's entry.
+-- Searches the waiting list's keys between `after` and `stop`, both exclusive, and returns the customer's entry or nil.
 local function scan(tx, event, customer, after, stop)
     repeat
         local keys = tx:keys(prefix_of(event), after, PAGE)
@@ -111,7 +112,8 @@ local function scan(tx, event, customer, after, stop)
     until #keys < PAGE
 end
 
--- Returns the customer's entry, or nil. It uses the index first, and then scans the entries that are not indexed.
+-- Returns the customer's waiting-list entry, or nil. It tries the index by customer first, and then scans the entries
+-- that are not indexed.
 local function find_entry(tx, event, customer)
     local wait = indexed_entry(tx, event, customer)
     if wait then return wait end
@@ -162,7 +164,7 @@ function M.join(tx, event, customer, count, category, codes, types, contact)
     return wait
 end
 
---- Removes an entry and its index key.
+--- Removes the entry `wait` from its waiting list and from the index by customer.
 function M.leave(tx, wait)
     local own = index_key(wait.key:match "^wait:(.*):", wait.customer)
     if tx:get(own) == wait.key then tx:set(own, nil) end
@@ -199,7 +201,8 @@ local function choices_for(tx, event, wait)
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- If the policy forbids leaving a single free seat, a larger party may fit where a smaller one does not.
+    -- If the policy forbids leaving a single free seat (`orphans` is false), never report too few places, because a
+    -- larger party may fit where a smaller one does not.
     return areas, #areas == 0 and why == nil and best.orphans ~= false
 end
 
@@ -216,7 +219,7 @@ local function offer(tx, event, wait)
     return order
 end
 
--- Matches the metadata that `offer` writes. Confirming the order with other metadata removes this mark.
+-- Matches the metadata of a hold that the waiting list created. It no longer matches if the metadata is replaced.
 local OFFER_MARK = '^{"waited_since":'
 
 --- Returns the order that the waiting list created for the customer, if it can still be identified. Prefers the newest
@@ -260,8 +263,9 @@ local function try_entry(tx, event, round, work, wait)
     return true
 end
 
--- Returns the stored progress of the event's unfinished pass over its waiting list (a round), or {} to start at the
--- front. Unless `continues` is true, the round restarts at its cursor, so that every entry is visited again.
+-- Serving a long waiting list takes several transactions, which together are called a round. Returns the stored
+-- progress of the event's unfinished round, or {} to start at the front. If `continues` is false, the result starts at
+-- the stored position and wraps around, so that every entry is visited again.
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
@@ -301,13 +305,14 @@ local function run_round(tx, event, round, work)
     end
 end
 
---- Offers free seats to waiting customers. Returns the orders that it created, indexed by the key of their entry.
+--- Offers an event's free seats to the customers on its waiting list. Returns a map from the key of each served
+--- waiting-list entry to the hold that was created for it.
 ---@param tx Tx
 ---@param event Event
----@param continues? boolean True to resume a round. Otherwise seats have become free or a customer has joined.
+---@param continues? boolean True to continue where the last transaction stopped. Otherwise all entries are tried.
 ---@return table<string, Order>
 function M.serve(tx, event, continues)
-    if event.attributes.online_sale == "closed" then return {} end -- `open-event` serves the list again.
+    if event.attributes.online_sale == "closed" then return {} end -- Offers resume with `open-event`.
     local round, work = load_round(tx, event, continues), new_work()
     local key = round_key(event)
     local over, left = run_round(tx, event, round, work)

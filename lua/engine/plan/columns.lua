@@ -72,7 +72,8 @@ local PLAIN = role_by_name {
     capacity = "capacity places kapazitat capacite capacidad aforo",
 }
 
---- Header names that can also mean something else. They assign a role only if no column has an unambiguous name for it.
+--- Column headers with more than one meaning, such as "area". A column with such a header gets its role only if no
+--- other column has an unambiguous header for that role.
 local AMBIGUOUS = role_by_name {
     section = "area",
     row = "rang",
@@ -131,7 +132,8 @@ local function new_layout(names, header)
     return { at = {}, halls = {}, blocks = {}, guessed = {}, ignored = {}, names = names, header = header, score = 0 }
 end
 
---- Gives a column a role in the layout. There may be several columns of halls and of sections.
+--- Records in `layout` that a column has a role, such as "row" or "seat". Only the roles "hall", "section" and "ignore"
+--- can have several columns.
 local function assign(layout, role, column)
     if role == "ignore" then
         layout.ignored[column] = true
@@ -187,7 +189,7 @@ local function assign_by_name(layout, taken)
         if role == "hall" and not chosen_halls or role == "section" and column ~= best.section then
             assign(layout, role, column)
         elseif role and column ~= best[role] and not layout.at.level and (words.key(name) == "rang"
-            or words.key(name) == "tier") then -- Beside a row or a category, these two words mean a level.
+            or words.key(name) == "tier") then -- If another column has their usual role, both mean a level.
             assign(layout, "level", column)
             layout.guessed[column] = "level"
         end
@@ -281,7 +283,8 @@ function M.of_header(names, mapping, index)
         if column then
             assign(layout, entry.role, column)
             taken[column] = true
-            -- A column given by number exists in any line, so it suggests a header only if its cell has a known name.
+            -- `score` rates how much this line looks like a header. A column that --columns gives by number matches
+            -- every line, so it counts only if its cell is a known column name.
             if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
         end
         missing = missing or not column and entry.column or nil
@@ -344,7 +347,7 @@ function M.of_mapping(lines, mapping)
     return layout
 end
 
---- Makes a layout from known roles, for a grid without a header.
+--- Returns the column layout of a grid without a header. `at` maps roles, such as "row", to column numbers.
 ---@param at table<string, integer>
 ---@return PlanLayout
 function M.of_roles(at)

@@ -11,7 +11,7 @@ M.SEPARATORS = { ";", "\t", ",", "|" }
 local function cell_values()
     return setmetatable({}, { __index = function(values, raw)
         local value = raw:find "[^%w]" and words.trim(raw) or raw
-        -- A leading apostrophe protects text that looks like a formula, and ="01" protects leading zeros.
+        -- Undo two spreadsheet escapes: ="01", which keeps leading zeros, and an apostrophe before a formula.
         value = value:match '^="([^"]*)"$' or syntax.unprotect(value)
         values[raw] = value
         return value

@@ -1,4 +1,4 @@
---- Recognises the form of a plan that is made of lines, and passes it to its reader: a table, a grid or typed lines.
+--- Detects whether a seating plan is a table, a grid or a list of ranges such as "A 1-24", and calls the right reader.
 --- The lines come from text, from a workbook or from a JSON list of seats.
 local columns = require "engine.plan.columns"
 local csv = require "engine.plan.csv"
@@ -15,7 +15,8 @@ local HEAD_BYTES = 65536 -- The separator is chosen from this much of the text.
 local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
     .. "cell per seat, or lines such as A 1-24"
 
---- Returns the layout of a table or a grid, or nil if the lines have neither form.
+--- Detects the header and the column roles of a table or a grid. Returns nil if the lines are neither. `mapping` is the
+--- parsed --columns option.
 local function find_layout(lines, mapping)
     local layout = columns.find_header(lines, mapping) or #mapping > 0 and columns.of_mapping(lines, mapping)
     if layout then
@@ -57,7 +58,8 @@ local function read_lines(lines, layout, rows, options, section)
     sheet.read(lines, layout, rows, { hall = options.hall, section = section })
 end
 
---- Returns the separator that gives the best header or, without a header, the most cells.
+--- Guesses the separator of CSV text. It picks the one that yields the most known column names or, if none yields a
+--- header, the most cells.
 local function choose_separator(text, mapping)
     local best, best_score = ",", 0
     local declared = text:match "^sep=([%p\t])\n"

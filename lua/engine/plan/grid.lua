@@ -115,8 +115,8 @@ local function drawn_lines(lines, kinds)
     return drawn, first
 end
 
---- Returns whether the first line of a grid holds column numbers: it has no seat marks such as "x", but the second line
---- has.
+--- Returns whether the first line of a grid is a header with seat numbers. That is assumed if seats are marked with a
+--- symbol such as "x" in the second line, but not in the first.
 local function is_ruler(drawn, kinds)
     local function has(line, kind)
         for _, cell in ipairs(line or {}) do
@@ -127,7 +127,9 @@ local function is_ruler(drawn, kinds)
     return not has(drawn[1], "mark") and has(drawn[2], "mark")
 end
 
---- Checks whether a column holds the names of rows rather than seats.
+--- Returns whether a grid column holds row names rather than seats. `drawn` lists the grid's lines that have seats, and
+--- `kinds` classifies each cell's text. A numeric column counts as row names if its numbers do not run on into the next
+--- column and do not repeat in consecutive lines.
 local function names_rows(drawn, column, kinds)
     local numbers, repeated, apart = {}, false, false
     for i, line in ipairs(drawn) do
@@ -265,7 +267,7 @@ function M.reader(lines, layout, notes)
             local cell = kinds[text]
             if cell.kind == "gap"
                 or text == row and not lettered and cell.kind ~= "number" and not (marked and cell.mark)
-            then -- Many grids repeat the row's name in the aisle or on the right.
+            then -- A repeated row name counts as a gap. Many grids have one in the aisle or on the right.
                 gap = #entries > 0 or nil
             else
                 local runs

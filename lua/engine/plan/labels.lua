@@ -4,7 +4,7 @@
 ---     A1              row and number
 ---     1-11            with a dash if they could run together: row 1 seat 11, not row 11 seat 1
 ---     Balcony-A1      with the section if two sections have the same row and number
----     Balcony-2-A1    with the block too if a section has several rows with the same name
+---     Balcony-2-A1    with a counter too if a section has several rows with the same name
 local report = require "engine.plan.report"
 local clean = require("engine.plan.words").clean
 
@@ -187,10 +187,10 @@ local function choose_form(rows, taken)
     for _, form in ipairs(forms) do
         if is_unique(rows, form, taken) then return form end
     end
-    return forms[#forms] -- Only the plan's own labels can still collide, and tx:chart_put() reports those.
+    return forms[#forms] -- It can collide only with labels that the plan gives. tx:chart_put() rejects that.
 end
 
---- Labels the seats of the rows.
+--- Generates a unique label, such as "A12", for each seat from its row name and seat number.
 ---@param rows LabelRow[]
 ---@param taken table<string, boolean> the labels of the plan's other seats and areas
 ---@param notes PlanReport

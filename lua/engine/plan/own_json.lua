@@ -1,4 +1,4 @@
---- Reads Usher's own JSON forms.
+--- Reads seating plans in Usher's two JSON formats.
 ---
 --- The short form is a list of rows, or {"rows": [...], "areas": [...]}:
 ---     [{"row": "A", "seats": 10},

@@ -15,7 +15,8 @@ local function median(list)
     return list[(#list + 1) // 2] or 0
 end
 
---- Returns the two ends of the row: the pair furthest apart that includes the first or the last listed seat.
+--- Returns the seats at the two ends of a row. One end is assumed to be the first or the last seat in `seats`, and the
+--- other is the seat furthest from it.
 local function ends_of(seats)
     local from, to, widest = nil, nil, 0
     for _, a in ipairs { seats[1], seats[#seats] } do
@@ -28,7 +29,8 @@ local function ends_of(seats)
     return from, to
 end
 
---- Returns the seats in their order along the line between the ends, or nil if the row is not straight.
+--- Returns a row's seats sorted along the straight line between its end seats `from` and `to`. Returns nil if a seat is
+--- too far from that line.
 local function along_line(seats, from, to)
     local dx, dy = to.x - from.x, to.y - from.y
     local length = math.sqrt(dx * dx + dy * dy)
@@ -85,7 +87,7 @@ local function near_links(seats)
     end
     local nearest = {}
     for _, d in pairs(least) do nearest[#nearest + 1] = d end
-    local step = median(nearest) / 20 -- Smaller differences are inaccuracies of the drawing.
+    local step = median(nearest) / 20 -- Distances are compared in units of `step`, to ignore imprecise drawing.
     for _, link in ipairs(links) do link[4] = step > 0 and link[3] // step or link[3] end
     table.sort(links, function(a, b)
         if a[4] ~= b[4] then return a[4] < b[4] end
@@ -97,7 +99,7 @@ end
 
 --- Links each seat to at most two nearby seats, and returns the resulting chains. Each chain is a list of indices into
 --- `seats`, from one end to the other.
-local function pieces_of(seats)
+local function chains_of(seats)
     local links, usual = near_links(seats)
     local joined, root = {}, {}
     for i = 1, #seats do joined[i], root[i] = {}, i end
@@ -161,7 +163,7 @@ function M.arrange(seats)
     if #seats < 2 then return end
     local from, to = ends_of(seats)
     if not from then return end
-    local order = along_line(seats, from, to) or chain(seats, pieces_of(seats))
+    local order = along_line(seats, from, to) or chain(seats, chains_of(seats))
     table.move(order, 1, #order, 1, seats)
     local gaps = {}
     for i = 1, #seats - 1 do gaps[i] = distance(seats[i], seats[i + 1]) end

@@ -39,8 +39,8 @@ end
 
 -- ---- Where the seats start ----
 
---- Returns whether a typed line's seat numbers start at token `i`, rather than its row's name. `runs` are the seats and
---- ranges that were parsed from there, and `after` is the index of the token that follows them.
+--- In a line such as "Row 3: 1-24", returns whether token `i` starts the seat numbers and is not the row's name. `runs`
+--- are the seats and ranges that were parsed from there, and `after` is the index of the token that follows them.
 local function starts_seats(tokens, i, runs, after)
     local first, before = runs[1], tokens[i - 1]
     if first.letters or first.unusual then return false end
@@ -80,14 +80,14 @@ local function marked_runs(tokens)
     return count > 2 and runs or nil, i + 1
 end
 
---- Finds the seats in a typed line. Returns the index of their first token, the parsed seats and ranges, and the index
---- of the token after them. Returns nothing if the line has no seats.
+--- Finds the seat numbers among the tokens of a line such as "Stalls A 1-24". Returns the index of their first token,
+--- the parsed seats and ranges, and the index of the token after them. Returns nothing if the line has no seats.
 local function find_seats(tokens, line, notes)
     local i = 1
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
-        i = #runs > 20 and after or i + 1 -- Skipping long lists keeps the cost linear.
+        i = #runs > 20 and after or i + 1 -- Do not rescan a long list from each token, which is quadratic.
     end
     for k = 1, #tokens do
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
@@ -107,7 +107,8 @@ end
 
 -- ---- Names ----
 
---- Reads row names backward from the token at index `last`. Returns the names and the index of their first token.
+--- Reads a list of row names, such as "A, B and D-F", backward from its final token at index `last`. Returns the names
+--- and the index of their first token.
 local function row_names(tokens, last, line, notes)
     local first, listed = last, false
     local function names_of(token)
@@ -178,9 +179,9 @@ end
 
 -- ---- What follows the seats ----
 
---- Applies one remark in a typed line to `part`, the seats that precede the remark. `list` has the remark's words,
---- which give a category, a flag such as "wheelchair", or a count. `is_aside` is true if the remark is in brackets or
---- in a comment.
+--- Applies one remark, such as "gold" in "A 1-24 gold", to `part`, the seats that precede the remark. `list` has the
+--- remark's words, which give a category, a flag such as "wheelchair", or a count. `is_aside` is true if the remark is
+--- in brackets or in a comment.
 local function read_remark(list, is_aside, part, line, notes)
     local text, plain, priced = table.concat(list, " "), {}, false
     for _, word in ipairs(list) do
@@ -256,7 +257,7 @@ local function build_row(name, section, parts, line, notes)
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
     local run = only.runs[1]
     if #parts == 1 and #only.runs == 1 and run.step == 1 and run.format == "%d"
-        and not (only.accessible or only.companion or only.restricted) then -- A plain range needs no list of seats.
+        and not (only.accessible or only.companion or only.restricted) then -- Store a simple range as a seat count.
         row.seats, row.first, row.aisles, row.category = run.last - run.first + 1, run.first, {},
             only.category or "default"
         return row
@@ -304,7 +305,7 @@ local function read_line(text, line, section, notes)
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
-            local part = parts[#parts] -- A change of category or flags is not an aisle.
+            local part = parts[#parts] -- After a category or a flag, only a "|" marks an aisle before the next seats.
             local is_plain = not (part.category or part.accessible or part.companion or part.restricted)
             if runs[1] then runs[1].aisle_before = is_plain or tokens[following - 1] == "|" end
             if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
@@ -335,7 +336,7 @@ local function plain_line_reader(notes)
     end
 end
 
---- Reads typed lines and appends their rows to `rows`.
+--- Reads a plan that has one row of seats per line, such as "A 1-24", and appends the rows to `rows`.
 ---@param lines PlanLine[] the cells of a line are joined with tabs
 ---@param rows PlanRows
 ---@param section string the section of the rows above the first heading

@@ -47,7 +47,7 @@ function M.quote(text)
     return "'" .. text:gsub("%c+", " ") .. "'"
 end
 
---- Quotes the first few names of a list.
+--- Formats names for a message: quoted and separated by commas. A long list ends with "and N more".
 ---@param names string[]
 ---@return string
 function M.list(names)

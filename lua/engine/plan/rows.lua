@@ -29,6 +29,8 @@ local function shape_of(number)
         or number:find "^%a+%-?%d+$" and "prefix" or "unusual"
 end
 
+--- Returns an empty collection of rows and areas. It also counts the seat numbers of each class (see shape_of), so that
+--- `finish` can warn about rare ones.
 ---@param notes PlanReport
 ---@return PlanRows
 function M.new(notes)
@@ -135,7 +137,7 @@ local function arrange(row, notes)
         numbered = numbered and seat.number:find "^%d+$" ~= nil
     end
     if placed then
-        if numbered then table.sort(row.seats, by_number) end -- A row begins at its lowest number.
+        if numbered then table.sort(row.seats, by_number) end -- This puts the end with the lower number first.
         physical_order.arrange(row.seats)
     elseif numbered and not row.drawn then
         if is_sorted_as_text(row.seats) then

@@ -63,6 +63,8 @@ local function push_token(tokens, word, at)
     end
 end
 
+--- Splits text into words and punctuation marks, and records the byte position of each in `at`. A range such as "1 to
+--- 12" becomes the single token "1-12".
 ---@param text string
 ---@return SeatTokens
 function M.tokenize(text)
@@ -87,7 +89,8 @@ local function range(text, first, last, format)
     return { text = text, first = first, last = last, step = first <= last and 1 or -1, format = format }
 end
 
---- Returns the range between two strings of digits, or nil if they are too long. With a row name, zero padding is kept.
+--- Returns the seat range from `first` to `last`, which are strings of digits, or nil if they are too long. If the
+--- range has a row name, as in "A01-A12", the seat numbers keep their leading zeros.
 local function number_range(text, first, last, row)
     if #first > DIGITS_MAX or #last > DIGITS_MAX then return nil end
     local padded = row and #first == #last and (first:find "^0" or last:find "^0")
@@ -123,7 +126,7 @@ local function parse_range(token)
     return first and letter_range(token, first, last) or nil
 end
 
---- Parses one token. Returns nil if it is neither a seat nor a range.
+--- Parses a token that names one seat, such as "A12", or a range of seats, such as "1-12". Returns nil for other text.
 ---@param token string|nil
 ---@return SeatRun|nil
 function M.item(token)
@@ -161,7 +164,8 @@ local function parity_at(tokens, i)
     return parity, opened and at + 1 or at
 end
 
---- Keeps only the odd or even numbers of a range. Returns false if none remain.
+--- Narrows the seat range `run`, in place, to its odd numbers (`parity` 1) or even numbers (`parity` 0). Returns false
+--- if no seat remains or `run` is not a numeric range.
 local function apply_parity(run, parity)
     if not run.first or run.letters then return false end
     local direction = run.step
@@ -183,7 +187,7 @@ local function run_at(tokens, i)
     return run, at
 end
 
---- Checks whether a word is a currency, or an amount with one.
+--- Returns whether a word is a currency symbol or name, with or without an amount.
 ---@param word string
 ---@return boolean
 function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")))] == true end
@@ -198,10 +202,11 @@ local function continues(previous, run, separated, following)
         and (separated or (run.first ~= nil) == (previous.first ~= nil))
 end
 
---- Reads as many seats as possible, starting at token `i`. There is an aisle on both sides of a range and at a "|".
+--- Parses consecutive seat numbers and ranges, starting at token `i`. It marks an aisle on both sides of each range and
+--- at each "|".
 ---@param tokens SeatTokens
 ---@param i integer
----@param mixed? boolean true to accept seats of different forms between commas
+---@param mixed? boolean true to accept any seat after a separator, as in "1, A2, C", and not only similar ones
 ---@return SeatRun[] runs empty if no seat starts there
 ---@return integer next the position of the first token that was not read
 function M.scan(tokens, i, mixed)
@@ -233,7 +238,7 @@ function M.read(text)
     return #runs > 0 and after > #tokens and runs or nil
 end
 
---- Returns the number of seats in a list of runs.
+--- Returns the total number of seats in a list of single seats and seat ranges.
 ---@param runs SeatRun[]
 ---@return integer
 function M.count(runs)
@@ -244,7 +249,7 @@ function M.count(runs)
     return count
 end
 
---- Returns the seat numbers of a run, in order.
+--- Expands a seat range into its seat numbers, in order. A single seat gives a list with one number.
 ---@param run SeatRun
 ---@return string[]
 function M.numbers(run)

@@ -78,7 +78,7 @@ local function arrange(seats)
     for _, seat in ipairs(seats) do
         if not (seat.left and by_label[seat.left]) then follow(seat) end
     end
-    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- A round table has no first seat.
+    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- Remaining seats form rings.
     out[#out].aisle_after = nil
     return out
 end

@@ -14,7 +14,7 @@ local M = {}
 
 local quote, reject, memo = report.quote, report.reject, words.memo
 
-local LONG_ROW = 500 -- A count above this is more likely a mistake than a row.
+local LONG_ROW = 500 -- A row with more seats than this is probably a mistake, and causes a warning.
 local YES = words.set "1 1.0 true t yes y x ja j wahr oui vrai si verdadero"
 local NO = words.set "0 0.0 false f no n - nein falsch non faux falso null"
 local NO_VALUE = words.set "- -- ? ?? ??? n/a null nan"
@@ -138,7 +138,8 @@ function Reader:flag(line, role)
     return YES[word]
 end
 
---- Sets the optional attributes of the seats that one line created.
+--- Copies a table line's optional cells (coordinates, table, alias, aisle and flags such as "accessible") to `seats`,
+--- the seats that the line describes.
 function Reader:set_attributes(line, seats)
     local at = self.at
     local x, y = self:coordinate(line, "x"), self:coordinate(line, "y")
@@ -227,7 +228,7 @@ function Reader:range_text(line)
     return ("%s-%s%d"):format(first, prefix, tonumber(digits) + step * (self:count_in(line, at.count) - 1))
 end
 
---- Returns a line's numbering, such as " odd", to append to a seat range. It is "" for consecutive numbers.
+--- Returns a line's "numbering" cell as a suffix for a seat range, such as " odd". Returns "" for consecutive numbers.
 function Reader:numbering(line)
     local text = line[self.at.numbering] or ""
     local key = words.key(text)
@@ -271,8 +272,9 @@ function Reader:runs(line)
     return runs, column
 end
 
---- Returns the name of the row that the seat or range `run` is in, and the run to use. If a seat such as S1 is listed
---- in another row, such as A, its whole text becomes its number. A range in the wrong row is rejected.
+--- Reconciles the row named in a seat or range (`run`) with the line's row cell (`row`), and returns the row name and
+--- the seat or range to use. For example, seat "S1" in row A gets the seat number "S1", but the range "S1-S9" in row A
+--- rejects the plan.
 function Reader:place(run, row, line, column)
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
@@ -426,8 +428,8 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a column looks like a count, which means that it holds plain numbers and at most one for each group
---- of lines. `key_of` returns a line's group.
+--- Returns whether a column looks like a count rather than a list of names. Its cells must be numbers, and each group
+--- of lines may have only one of them. `key_of` returns a line's group, such as its row.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do

@@ -92,7 +92,8 @@ local function total_detector(at)
     end
 end
 
---- Handles a line with a single cell of text. If it is a heading, returns the section's name and the heading's kind.
+--- Interprets a table line whose only text is in `column`. If that text is a heading, returns the section's name and
+--- either "section" or "title" (see words.classify). A row name without seats rejects the plan. Other text is ignored.
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
     local kind, name = words.classify(text)
@@ -106,8 +107,9 @@ local function read_heading(line, column, layout, is_last, notes)
     end
 end
 
---- Checks whether a line's only cell is a seat, as in a list of labels or below merged cells.
-local function is_lone_seat(line, column, layout)
+--- For a table line whose only text is in `column`, returns whether that text names a seat rather than a heading. Such
+--- lines occur in a one-column list of seat labels, and below merged cells. `layout.cells` is set for a grid.
+local function only_cell_is_seat(line, column, layout)
     local at, text = layout.at, line[column]
     if layout.cells then
         -- A cell such as "12", "A1" or "#1" may be a seat, but one with three letters in sequence is not.
@@ -131,8 +133,8 @@ local function is_bare_total(line, column, data, at)
     return true
 end
 
---- Adds a warning for each heading that does not clearly name a section. If the plan's only heading is unclear and
---- covers all lines, it is treated as a title and removed from the lines.
+--- Adds a warning for each heading that does not clearly name a section. If the plan has just one such heading and it
+--- is above all seats, the heading is treated as the document's title and ignored.
 local function report_headings(headings, data, notes)
     if #headings == 1 and headings[1].title and data[1].heading then
         notes:note(headings[1], nil, "%s was read as a title and ignored", quote(headings[1].title))
@@ -146,8 +148,8 @@ local function report_headings(headings, data, notes)
     end
 end
 
---- Returns the lines below the header that hold seats. A line gets `heading` if a heading applies to it, and
---- `total` is set on the line before a total.
+--- Returns the table's lines that describe seats, skipping headings, totals, comments and repeated headers. It sets
+--- `line.heading` to the section heading above the line, and `line.total` to a line of totals that follows it.
 local function select_lines(lines, layout, notes)
     local data, is_total, heading, unused_heading = {}, total_detector(layout.at), nil, nil
     local names, has_section, headings = layout.names, layout.at.section, {}
@@ -166,7 +168,7 @@ local function select_lines(lines, layout, notes)
         elseif is_total(line, first) or i == #lines and not more and is_bare_total(line, first, data, layout.at) then
             notes:note(line, nil, "%s is a total and was ignored", quote(text_of(line)))
             if data[#data] then data[#data].total = line end
-        elseif not more and not is_lone_seat(line, first, layout) then
+        elseif not more and not only_cell_is_seat(line, first, layout) then
             local name, kind = read_heading(line, first, layout, i == #lines, notes)
             if name then
                 drop_unused_heading()
@@ -245,7 +247,8 @@ local function values_of(line, list)
     return table.concat(values, "/")
 end
 
---- Returns the hall columns that are needed to tell the halls apart.
+--- Returns the columns in `list` whose value is not the same in all lines, because only they tell halls apart. Returns
+--- all of `list` if no column varies.
 local function varying_columns(data, list)
     local varying = {}
     for _, column in ipairs(list) do
@@ -307,7 +310,7 @@ local function select_hall(data, layout, wanted, notes)
     end
     local chosen, selected = find_hall(names, first_lines, layout.halls, wanted), {}
     for _, line in ipairs(data) do
-        line.total = nil -- A total may include other halls.
+        line.total = nil -- Do not check totals, because they may include the seats of other halls.
         if line.hall == chosen then selected[#selected + 1] = line end
     end
     return selected
@@ -325,7 +328,8 @@ local function divides(data, column, key_columns)
 end
 
 --- Returns the columns that make up a section's name. A level column is included only if a section appears on several
---- levels. A block column is included only if it distinguishes lines that would otherwise be the same row or seat.
+--- levels. A further section column (`layout.blocks`) is included only if it distinguishes lines that would otherwise
+--- be the same row or seat.
 local function section_columns(data, layout)
     local at = layout.at
     local list = { at.section or at.level }

@@ -13,9 +13,9 @@ local quote = report.quote
 local ALIAS_BYTES_MAX = 128
 local TYPO_NAMES_MAX = 500 -- Looking for typos costs more than comparing keys, so only this many names are checked.
 
---- Returns the folded name, and each variant of it with one letter deleted from a word of four or more letters. Two
---- names that differ by one typo share a variant. Shorter words are not varied, because "Block A" and "Block B" differ
---- on purpose.
+--- Returns a list with the name in lower case without accents, and each variant of it with one letter deleted from a
+--- word of four or more letters. Two names that differ by one typo share a variant. Shorter words are not varied,
+--- because "Block A" and "Block B" differ on purpose.
 local function variants_of(name)
     local text = words.fold(name)
     local variants = { text }
@@ -112,7 +112,8 @@ function M.note(plan, notes)
     end
 end
 
---- Removes the aliases that a chart cannot have: those that are malformed, shared, or another seat's label.
+--- Removes a seat's alias, with a warning, if the alias is malformed, belongs to several seats, or is the label of
+--- another seat or area.
 ---@param plan Plan its seats have labels
 ---@param notes PlanReport
 function M.drop_bad_aliases(plan, notes)

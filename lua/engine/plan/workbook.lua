@@ -32,7 +32,7 @@ local function events(document, name)
     end
 end
 
---- Parses an attribute that is a positive integer.
+--- Parses an XML attribute as an integer from 1 to `max`, or rejects the workbook. Returns `default` if `text` is nil.
 local function positive(text, default, max)
     if not text then return default end
     local number = text:find "^%d+$" and math.tointeger(tonumber(text))
@@ -195,7 +195,8 @@ local function read_formats(unpack, path)
     return kinds
 end
 
---- Converts a date's serial number to text, so that a message can show it.
+--- Converts a spreadsheet's date, which is a count of days, to YYYY-MM-DD. `from_1904` is true if the workbook counts
+--- from 1904 instead of 1900.
 local function date_text(serial, from_1904)
     local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0
     -- This is the usual conversion from days to the Gregorian calendar, in eras of 400 years that start on 1 March.
@@ -218,7 +219,7 @@ local function cell_position(reference)
     return column, positive(digits, nil, LINES_MAX)
 end
 
---- Reads the content of a <c> element as text.
+--- Reads the value of an .xlsx cell (a <c> element) as text, from the XML iterator `next_event`.
 local function read_xlsx_cell(next_event, attributes, context)
     local parts, in_value, formula, inline = {}, false, false, nil
     for kind, value in next_event do
@@ -296,7 +297,7 @@ end
 
 local INLINE = words.set "p h span a s tab line-break"
 
---- Reads the content of a <table:table-cell> element as text.
+--- Reads the value of an .ods cell (a <table:table-cell> element) as text, from the XML iterator `next_event`.
 local function read_ods_cell(next_event, attributes)
     local parts, depth, skip_below = {}, 0, nil
     for kind, value in next_event do
@@ -321,7 +322,7 @@ local function read_ods_cell(next_event, attributes)
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
-        -- The displayed text keeps leading zeros and a prefix, as in 01 or A1, but it may be rounded.
+        -- Prefer the displayed text, which keeps leading zeros and a prefix (01, A1), unless its number was rounded.
         local shown = value_type == "float" and text:match "^%a*(%d+)$"
         return shown and tonumber(shown) == tonumber(attributes.value) and text
             or words.trim(number_text(attributes.value))
@@ -330,7 +331,8 @@ local function read_ods_cell(next_event, attributes)
     return text == "" and attributes.formula and not value_type and #parts == 0 and NO_RESULT or text
 end
 
---- Reads a <table:table-row> element, which stands for `repeats` lines from line `number` on.
+--- Reads an .ods row (a <table:table-row> element) into `sheet`, as `repeats` identical lines that start at line
+--- `number`. If `sheet` is nil, the row is skipped.
 local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
     local column, cells = 1, {}
     for kind, element, attributes in next_event do

@@ -1,4 +1,4 @@
---- Writes a chart in the forms that engine.seating_plan reads.
+--- Exports a seating chart as CSV, as seat ranges or as JSON, all of which engine.seating_plan can read back.
 local M = {}
 
 local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "y", "table", "accessible", "companion",

@@ -32,7 +32,7 @@ end
 
 --- Returns the offset of the central directory.
 local function find_directory(bytes)
-    local tail = math.max(0, #bytes - 22 - 0xffff) -- The last record has 22 bytes and a comment.
+    local tail = math.max(0, #bytes - 22 - 0xffff) -- The end record is 22 bytes plus up to 65,535 of comment.
     local position = bytes:match("^.*()" .. DIRECTORY_END, tail + 1)
     if not position then M.damaged("the file is incomplete") end
     local record = position - 1
