@@ -69,8 +69,8 @@ local draw = command {
 local ballot_only = rule {
     name = "ballot-only", on = { "take", "reseat", "wait" },
     check = function(tx, ask)
-        -- When the waiting list offers seats, a rule cannot tell whether a guest or staff joined the list. The list is
-        -- therefore closed to everyone.
+        -- The waiting list would bypass the ballot. It is closed to staff too, because when it offers seats, a rule
+        -- cannot tell who added the entry.
         local bypasses = ask.verb == "wait" or ask.waiting or (tx.user.guest and #ask.gains > 0)
         if bypasses and ask.event.attributes.ballot then deny "Tickets for this event are sold by ballot." end
         return true

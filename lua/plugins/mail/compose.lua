@@ -76,7 +76,8 @@ local function seats_line(translate, seats)
     return translate("seats", { seats = table.concat(names, "; ") })
 end
 
---- Returns the view of one event: its title, its details and its tickets. It adds the QR codes to `attachments`.
+--- Returns a mail's section about one event: its title, its details and its tickets. It adds the QR codes to
+--- `attachments`.
 ---@param event MailEvent
 local function event_section(translate, event, site, attachments)
     local section = { title = title_of(translate, event), lines = {}, tickets = {}, heading = false }
@@ -132,7 +133,7 @@ local function calendar_file(translate, facts, now_ms)
         body = calendar(entries, now_ms) }
 end
 
---- Returns the values for the templates, and the attachments.
+--- Returns the translated texts of a mail, from which its HTML and plain text are rendered, and its attachments.
 ---@param facts MailFacts
 ---@param ctx PluginContext
 local function build_view(facts, ctx)

@@ -4,8 +4,8 @@ local tickets = require "usher.tickets"
 
 local M = {}
 
--- Limits on the cancelled seats, their events and the texts that a job's data lists. They keep the data within its size
--- limit.
+-- The most cancelled seats and events that a mail job lists, and the longest event attribute that it stores. These
+-- limits keep the job's data within its maximum size.
 local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 
 --- A numbered seat's section, row and number, or plain text for a standing area or an unknown seat.
@@ -67,6 +67,7 @@ local function attribute_text(value)
     return value:sub(1, (utf8.offset(value, TEXT_CHARACTERS_MAX + 1) or 0) - 1)
 end
 
+--- Returns the details of an event that a mail shows: its title, place, start, time zone and duration.
 ---@param event Event
 ---@return MailEvent
 local function describe_event(event)
@@ -135,7 +136,7 @@ local function applies(tx, job, order)
     if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
-    if job.start_index ~= M.start_index(tx, job.event) then return false end -- A newer reminder replaces this one.
+    if job.start_index ~= M.start_index(tx, job.event) then return false end -- The event was moved since.
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now

@@ -1,4 +1,4 @@
---- Handles the addresses that visitors enter in the shop. They are kept in the plugin's keys, so that jobs hold none.
+--- Handles the e-mail addresses that shop visitors enter. They are stored under these keys, and never in a job's data.
 ---   wait/CUSTOMER/EVENT   where to send an offer from the waiting list
 ---   find/RANDOM           an address whose tickets should be sent again
 ---   cursor                the key after which delete_outdated continues
@@ -11,7 +11,7 @@ local DAY_MS = 24 * 3600 * 1000
 local RESENT_ORDERS_MAX = 10 -- The most orders that one request sends again.
 local KEYS_PER_TICK = 200
 
---- Returns whether a value looks like one e-mail address. `mail` validates it fully.
+--- Returns whether a value looks like one e-mail address. The function `mail` checks it fully when sending.
 local function is_address(value)
     return type(value) == "string" and #value <= 254 and utf8.len(value) ~= nil
         and value:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;"]+$' ~= nil

@@ -1,5 +1,5 @@
 --- Notifies ticket holders when an event's start time has changed. A job visits the event's orders in short
---- transactions. Its position is stored with the mails that it queues, so a repeated job mails no order twice.
+--- transactions. Each one stores the job's progress and queues the mails, so a retry mails no order twice.
 local content = require "content"
 local triggers = require "triggers"
 
@@ -19,8 +19,8 @@ local STEP_PERCENT = 30 -- A step ends once it has used this much of the transac
 ---@field after? string The last order that has been visited.
 ---@field done? true
 
---- The hook `reschedule`. It records the change and adds the job. If the job of an earlier change has not begun, the
---- two changes are announced as one.
+--- The hook `reschedule`. It records that an event's start has changed, and queues the job that mails the ticket
+--- holders. If the job for an earlier change has not begun, one mail covers both changes.
 ---@param tx Tx
 ---@param event Event
 ---@param previous? integer
@@ -37,7 +37,8 @@ function M.record(tx, event, previous)
     tx:enqueue("rescheduled", { event = event.id }, { delay = DELAY_MS })
 end
 
---- Returns false if an order was booked after the change, or if the start is again the one that its buyer knows.
+--- Returns whether an order's buyer must be told about a change of the event's start time. No mail is needed if the
+--- order was booked after the change, or if the start was changed back to the time that the buyer already knows.
 ---@param change StartChange
 local function needs_mail(order, event, change)
     if order.booked_at > change.changed_at then return false end
@@ -50,7 +51,7 @@ end
 function M.step(tx, req)
     local key, event = content.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
-    -- If the delay has not passed, the start has changed again, and that change has its own job.
+    -- A change that is newer than DELAY_MS was made after this job was queued. A later job will handle it.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more = {}, nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then

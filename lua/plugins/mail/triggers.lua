@@ -91,7 +91,7 @@ function M.refund(tx, order, entry)
     end
 end
 
-local PAST_AFTER_MS = 6 * 3600 * 1000 -- A latecomer may still need the tickets after the start.
+local PAST_AFTER_MS = 6 * 3600 * 1000 -- Tickets are resent until this long after the start, for latecomers.
 
 --- Returns true if all of the order's events started at least PAST_AFTER_MS ago.
 local function is_past(tx, order)

@@ -13,7 +13,7 @@ local function named_price(tx, ask, place, regular)
     local named, bounds, currency = ask.answers.ticket_price, tx.plugin.settings, place.event.currency
     -- The shop holds the seats before it asks for the price, so there may be no answer yet.
     if not named then return regular end
-    -- A question's own `min` and `max` are constants, so they cannot come from the settings.
+    -- The range is checked here, because a question's `min` and `max` cannot depend on the plugin's settings.
     if named < bounds.min or named > bounds.max then
         deny(("Please name a price from %s to %s."):format(
             money.format(bounds.min, currency), money.format(bounds.max, currency)))

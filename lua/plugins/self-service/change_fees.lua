@@ -37,7 +37,7 @@ function M.split(tx, order, _, part)
     tx:set(key_of(part), share)
 end
 
---- Deletes the stored amount if the whole order has been cancelled.
+--- Deletes the record of an order's fees for changing the date, if the whole order has been cancelled.
 ---@param tx Tx
 ---@param order Order
 function M.delete_if_cancelled(tx, order)

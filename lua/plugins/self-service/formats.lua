@@ -99,7 +99,7 @@ function M.places(places)
     end)
 end
 
---- Joins labels with a separator.
+--- Joins several translated texts with " · ", separately for each language.
 ---@param labels Label[]
 ---@return Label
 function M.join(labels)

@@ -36,7 +36,7 @@ local function is_event_sold_out(tx, event)
     return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
 end
 
---- Returns whether one of the order's events has no free places, apart from those on offer.
+--- Returns whether one of the order's events is sold out, not counting the places that are on offer for resale.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
@@ -187,7 +187,7 @@ local function return_ticket(tx, key, offer, event)
         metadata = seller.metadata }
     tx:set_contact(order, seller.contact)
     tx:set_answers(order, seller.answers)
-    tx:set("returning", order.id) -- This booking is not the purchase of someone else's offer.
+    tx:set("returning", order.id) -- Tells the hook `booked` that this order does not buy a resale offer.
     tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)

@@ -64,7 +64,7 @@ local function start(ctx, attempt, checkout)
     local session, message, status = send(ctx, "POST", "/v1/checkout/sessions", {
         mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
         success_url = checkout.return_url, cancel_url = checkout.return_url, expires_at = attempt.expires_at // 1000,
-        -- Stripe allows no negative lines, so discounts and fees are all in one total.
+        -- Stripe allows no negative line items for discounts, so the whole amount is sent as one item.
         line_items = { { quantity = 1, price_data = { currency = attempt.currency:lower(),
             unit_amount = to_stripe(attempt.amount, attempt.currency),
             product_data = { name = checkout.description } } } },
@@ -150,8 +150,8 @@ end
 
 -- ---- Webhooks ----
 
---- Returns whether the header Stripe-Signature is recent and matches the body. While a secret is being rolled, the
---- header has several signatures.
+--- Returns whether the header Stripe-Signature is recent and matches the body. While the signing secret is being
+--- replaced, the header has several signatures.
 local function is_signed(secret, req)
     local header = "," .. (req.headers["stripe-signature"] or "")
     local seconds = header:match ",%s*t=(%d+)"
