@@ -94,7 +94,8 @@ local function tonight(production)
     end
 end
 
---- Returns groups of adjacent seats that fill half of the chart. They are the same on every run.
+--- Returns seat ranges, such as "C3..C7", that together fill half of the chart. Their sizes and positions come from a
+--- random number generator with a fixed seed, so they are the same on every run.
 local function parties()
     local list, state = {}, 7
     local function roll(sides)
@@ -122,7 +123,7 @@ local function sell_half(event)
     if must(usher.orders { event = event, customer = "demo-" .. MAILED_ORDERS + 1 })[1] then return end
     for i, seats in ipairs(parties()) do
         local name = BUYERS[(i - 1) % #BUYERS + 1]
-        -- Only the mails of guests link to the order.
+        -- The orders that get a mail belong to guests, because only a guest's mail has a link to the order.
         local customer = i <= MAILED_ORDERS and "guest-" .. crypto.hex(crypto.random(16)) or "demo-" .. i
         usher.sell { event, customer, seats, name = name, method = i % 4 == 0 and "cash" or "card",
             email = i <= MAILED_ORDERS and name:lower() .. "@example.com" or nil,
@@ -130,6 +131,8 @@ local function sell_half(event)
     end
 end
 
+--- Creates the demo's plugins, chart, price list and productions if they are missing, and sells half of tonight's
+--- seats.
 local function set_up()
     for _ = 1, 200 do -- The leader of a new cluster raises the feature level once all members have connected.
         if must(usher.status {}).feature_level >= 3 then break end
