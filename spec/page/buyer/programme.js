@@ -111,12 +111,14 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
     await page.getByText(/The general sale starts on Monday,? 5 November 2029 at 10:00/).waitFor();
     assert.equal(await seat.getAttribute("aria-disabled"), "true");
     await inspect(page, "presale");
-    for (const [code, result] of [["WRONG", "Please enter a valid presale code"], ["friends", "Stalls, Row E, seat 8"]]) {
-        await page.getByRole("textbox", { name: "Presale code" }).fill(code);
-        await page.keyboard.press("Enter");
-        await seat.click();
-        await page.getByRole("main").getByText(result).waitFor();
-    }
+    await page.getByRole("textbox", { name: "Presale code" }).fill("WRONG");
+    await page.keyboard.press("Enter");
+    await page.getByText("“WRONG” is not a valid presale code.").waitFor();
+    await seat.and(page.locator("[aria-disabled=true]")).waitFor();
+    await page.getByRole("textbox", { name: "Presale code" }).fill("friends");
+    await Promise.all([page.waitForResponse("**/shop/hold"), page.keyboard.press("Enter")]);
+    assert.deepEqual(await command("orders", { event: "cabaret-1" }), [], "checking a code creates no order");
+    await seat.click();
     await page.getByText("The code “friends” has been applied.").waitFor();
     await page.getByRole("gridcell", { name: /^Row E, seat 9,/ }).click();
     await page.getByRole("definition").first().getByText("€73.00").waitFor();

@@ -99,7 +99,8 @@ export function createCodeField(apply, forPresale = false) {
     }
     let shown = "";
     render = (failure) => {
-        const lines = [...codes].map(([code, state]) => [state, translate(`code-is-${state}`, { code })]);
+        const lines = [...codes].map(([code, state]) => [state,
+            translate(forPresale && state === "ignored" ? "presale-code-wrong" : `code-is-${state}`, { code })]);
         if (failure) lines.push(["ignored", failure]);
         if (shown === JSON.stringify(lines)) return; // Screen readers would repeat unchanged text.
         shown = JSON.stringify(lines);

@@ -57,6 +57,7 @@ export default {
     "rule-sale_dates": "These tickets are not on sale online at the moment.",
     "presale-code": "Presale code",
     "presale-rejected": "Please enter a valid presale code to select seats.",
+    "presale-code-wrong": "“{code}” is not a valid presale code. Please check its spelling.",
     "amount-included": "incl. {price}",
     "fees-included": "Prices include all fees and taxes",
     "fees-breakdown": "{category}: {total} is {price} for the ticket and {fees} in fees and taxes.",

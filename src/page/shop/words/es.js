@@ -57,6 +57,7 @@ export default {
     "rule-sale_dates": "Estas entradas no están a la venta en línea en este momento.",
     "presale-code": "Código de preventa",
     "presale-rejected": "Introduzca un código de preventa válido para elegir asientos.",
+    "presale-code-wrong": "«{code}» no es un código de preventa válido. Compruebe que esté bien escrito.",
     "amount-included": "incl. {price}",
     "fees-included": "Precios con todos los cargos e impuestos",
     "fees-breakdown": "{category}: {total}, con {price} de entrada y {fees} de cargos e impuestos.",

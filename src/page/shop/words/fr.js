@@ -57,6 +57,7 @@ export default {
     "rule-sale_dates": "Ces billets ne sont pas en vente en ligne actuellement.",
     "presale-code": "Code de prévente",
     "presale-rejected": "Saisissez un code de prévente valide pour choisir des places.",
+    "presale-code-wrong": "« {code} » n’est pas un code de prévente valable. Veuillez vérifier la saisie.",
     "amount-included": "dont {price}",
     "fees-included": "Prix tous frais et taxes compris",
     "fees-breakdown": "{category} : {total}, dont {price} pour le billet et {fees} de frais et taxes.",
