@@ -29,6 +29,20 @@ describe("the pages' translations", function()
     end)
 end)
 
+describe("the rejections that the box office translates", function()
+    it("are all messages of the server", function()
+        local status, sources = process.run { "grep", "-rhF", "--include=*.c", "--include=*.lua", '"', "src", "lua" }
+        assert.equal(0, status)
+        local count, missing = 0, {}
+        for format in files.read("src/page/staff/data/rejections.js"):gmatch '%["([^"]+)", "[%w-]+"%]' do
+            count = count + 1
+            if not sources:find('"' .. format:gsub(": %%s$", ": "), 1, true) then missing[#missing + 1] = format end
+        end
+        assert.same({}, missing)
+        assert.truthy(count > 50)
+    end)
+end)
+
 describe("the box office's routes", function()
     it("name modules that exist", function()
         local count = 0

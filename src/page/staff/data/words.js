@@ -14,6 +14,9 @@ const t = useWords("common");
 /** Returns the locale for dates and numbers. English without a region means British English, which has a 24-hour clock. */
 export const staffLocale = () => locale() === "en" ? "en-GB" : locale();
 
+/** Capitalizes the first letter of a text. @param {string} text */
+export const capitalize = (text) => text.charAt(0).toLocaleUpperCase() + text.slice(1);
+
 /** Formats a number for the user's locale, such as "1,200". @param {number} value */
 export const formatNumber = (value) => value.toLocaleString(staffLocale());
 

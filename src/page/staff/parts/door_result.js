@@ -10,10 +10,10 @@ import { fetchEvents, runCommand } from "../data/ask.js";
 import { hasTicketCodes } from "../data/code.js";
 import { fetchSeatNames } from "../data/seat_names.js";
 import { nameOf } from "../data/contacts.js";
-import { localizeTimes, placeName, placesOf, shortTime, startOf, statusName, titleOf } from "../data/words.js";
+import { placeName, placesOf, shortTime, startOf, statusName, titleOf } from "../data/words.js";
 import { useWords } from "./assets.js";
 import { staffUrl, navigate } from "./go.js";
-import { hintOf, errorBox } from "./problem.js";
+import { describeError, errorBox } from "./problem.js";
 
 /** @typedef {import("../login.js").CheckInSession} CheckInSession */
 /** @typedef {import("../data/ask.js").Order} Order */
@@ -26,6 +26,8 @@ import { hintOf, errorBox } from "./problem.js";
 const t = useWords("door");
 
 const SIGNS = { go: "✓", due: "!", stop: "✕" };
+/** The server's message for a ticket that has been used. It captures the seat, the time and the door. */
+const ADMITTED = /^(.+?) was admitted at (\S+Z)(?:, door (.+))?$/;
 
 /** Returns the URL that checks in a whole order without its tickets. @param {string} order */
 export const withoutTicketsUrl = (order) => `${staffUrl("door", order)}?override`;
@@ -126,7 +128,7 @@ async function wrongEventPanel(id) {
  * @param {unknown} error @param {Order|null} order @param {string} [ticketEvent] The event that the ticket is for. */
 function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? "") {
     if (!(error instanceof Problem)) return resultPanel("stop", t("failed"), errorBox(error));
-    const { code } = error, detail = localizeTimes(error.detail), hint = hintOf(error);
+    const { code } = error;
     if (code === "DENIED" && !order) return resultPanel("stop", t("void"), h("p", null, t("void-text")));
     if (code === "NOTFOUND") return order ? wrongEventPanel(ticketEvent)
         : resultPanel("stop", t("not-found"), h("p", null, t("not-found-text")));
@@ -137,8 +139,10 @@ function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? ""
     if (code === "DENIED" && order) return resultPanel("stop", t("not-a-ticket"), h("p", null, t("not-a-ticket-text")),
         customerLine(order),
         h("p", null, h("a", { class: "button", href: withoutTicketsUrl(order.order) }, t("admit-without-tickets"))));
-    return resultPanel("stop", t(code === "CONFLICT" ? "already" : "failed"), h("p", { class: "who" }, detail),
-        hint && h("p", null, hint));
+    const [, seat, at, door] = ADMITTED.exec(error.detail) ?? [], { text, hint } = describeError(error);
+    if (!at) return resultPanel("stop", t("failed"), h("p", { class: "who" }, text), hint && h("p", null, hint));
+    return resultPanel("stop", t("already"), customerLine(order), h("p", { class: "who" },
+        t(door ? "admitted-at-door" : "admitted-at", { seat, time: shortTime(Date.parse(at)), door })));
 }
 
 /** Returns an idempotency key that is tied to the current history entry. Reloading the page then repeats the same request instead

@@ -1,30 +1,37 @@
 /* Error messages and confirmation dialogs for the box office. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
-import { localizeTimes } from "../data/words.js";
+import { translateHint, translateMessage } from "../data/rejections.js";
+import { capitalize, localizeTimes } from "../data/words.js";
 import { useWords } from "./assets.js";
 
 const t = useWords("common");
 /** The error codes that have a message of their own in words/common/. */
-const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOPERM"];
+const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPACE", "NOAUTH", "NOPERM", "EXPIRED"];
 
-/** Capitalizes the first letter of a text. @param {string} text */
-const capitalize = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
-
-/** Returns an error's hint without the parts that are meant for the command line. Those are the parts that mention an
- * option and, if the error has the field `rules`, the last part, which summarizes a dry run.
+/** Returns the parts of an error's hint, without those that are meant for the command line. Those are the parts that mention
+ * an option and, if the error has the field `rules`, the last part, which summarizes a dry run.
  * @param {Problem} error */
-export function hintOf(error) {
+function hintParts(error) {
     const parts = error.hint?.split("; ") ?? [];
     if (error.json.rules?.length > 0) parts.pop();
-    return parts.filter((part) => !/--\w/.test(part)).map(localizeTimes).join("; ") || undefined;
+    return parts.filter((part) => !/--\w/.test(part));
 }
 
-/** Returns the message and the hint that staff see for an error. @param {unknown} error */
+/** Returns the message and the hint that staff see for an error. If the page has no translation, as for a venue's own rule, they
+ * are the server's texts.
+ * @param {unknown} error */
 export function describeError(error) {
     if (!(error instanceof Problem)) return { text: t("error-unexpected"), hint: String(error) };
-    const known = TRANSLATED.includes(error.code) ? t(`error-${error.code}`) : undefined;
-    return { text: known ?? capitalize(localizeTimes(error.detail)), hint: known ? error.detail : hintOf(error) };
+    const parts = hintParts(error), text = translateMessage(error.detail);
+    const hints = parts.flatMap((part) => translateHint(part) ?? []).join(" ");
+    if (text) return { text, hint: hints };
+    if (TRANSLATED.includes(error.code)) {
+        return { text: t(`error-${error.code}`), hint: error.code === "EXPIRED" ? "" : error.detail };
+    }
+    const others = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
+    return { text: capitalize(localizeTimes(error.detail)),
+        hint: others && hints ? `${others.replace(/[.!?]$/, "")}. ${hints}` : others || hints };
 }
 
 /** Returns an alert box that describes an error.

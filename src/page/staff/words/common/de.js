@@ -45,6 +45,13 @@ export default {
     "error-OFFLINE": "Der Server ist nicht erreichbar. Prüfen Sie vor einem neuen Versuch, ob die Änderung gespeichert wurde.",
     "error-NOQUORUM": "Der Verkauf pausiert, weil zu wenige Server erreichbar sind. Er wird automatisch fortgesetzt.",
     "error-NOPERM": "Dazu fehlt Ihnen die Berechtigung.",
+    "error-NOTREADY": "Der Server ist nicht bereit. Versuchen Sie es gleich noch einmal.",
+    "error-BUSY": "Der Server ist ausgelastet. Versuchen Sie es gleich noch einmal.",
+    "error-UNKNOWN": "Der Server hat nicht rechtzeitig geantwortet. Prüfen Sie vor einem neuen Versuch, ob die Änderung "
+        + "gespeichert wurde.",
+    "error-NOSPACE": "Der Speicher des Servers ist voll. Wenden Sie sich an die Administration.",
+    "error-NOAUTH": "Ihre Anmeldung gilt nicht mehr. Laden Sie die Seite neu und melden Sie sich an.",
+    "error-EXPIRED": "Die Reservierung ist abgelaufen. Wählen Sie die Plätze erneut.",
     "error-unexpected": "Ein Fehler ist aufgetreten. Bitte laden Sie die Seite neu.",
 
     "username": "Benutzername",

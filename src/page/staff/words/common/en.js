@@ -46,6 +46,12 @@ export default {
     "error-OFFLINE": "Cannot reach the server. Check whether the change was saved before you try again.",
     "error-NOQUORUM": "Sales are paused because too few servers are reachable. They will resume automatically.",
     "error-NOPERM": "You do not have permission to do this.",
+    "error-NOTREADY": "The server is not ready. Try again in a moment.",
+    "error-BUSY": "The server is busy. Try again in a moment.",
+    "error-UNKNOWN": "The server did not respond in time. Check whether the change was saved before you try again.",
+    "error-NOSPACE": "The server’s disk is full. Contact your administrator.",
+    "error-NOAUTH": "Your login is no longer valid. Reload the page and log in again.",
+    "error-EXPIRED": "The reservation has expired. Select the seats again.",
     "error-unexpected": "Something went wrong. Please reload the page.",
 
     "username": "Username",

@@ -45,6 +45,12 @@ export default {
     "error-OFFLINE": "No se puede conectar con el servidor. Compruebe si el cambio se guardó antes de volver a intentarlo.",
     "error-NOQUORUM": "La venta está en pausa porque hay muy pocos servidores accesibles. Se reanudará automáticamente.",
     "error-NOPERM": "No tiene permiso para hacer esto.",
+    "error-NOTREADY": "El servidor no está listo. Inténtelo de nuevo en un momento.",
+    "error-BUSY": "El servidor está ocupado. Inténtelo de nuevo en un momento.",
+    "error-UNKNOWN": "El servidor no respondió a tiempo. Compruebe si el cambio se guardó antes de volver a intentarlo.",
+    "error-NOSPACE": "El disco del servidor está lleno. Contacte con su administrador.",
+    "error-NOAUTH": "Su acceso ya no es válido. Recargue la página e inicie sesión de nuevo.",
+    "error-EXPIRED": "La reserva ha caducado. Vuelva a seleccionar los asientos.",
     "error-unexpected": "Se produjo un error. Vuelva a cargar la página.",
 
     "username": "Usuario",

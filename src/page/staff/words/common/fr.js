@@ -45,6 +45,12 @@ export default {
     "error-OFFLINE": "Le serveur est injoignable. Vérifiez si la modification a été enregistrée avant de réessayer.",
     "error-NOQUORUM": "La vente est suspendue, car trop peu de serveurs sont joignables. Elle reprendra automatiquement.",
     "error-NOPERM": "Vous n’êtes pas autorisé à faire cela.",
+    "error-NOTREADY": "Le serveur n’est pas prêt. Réessayez dans un instant.",
+    "error-BUSY": "Le serveur est occupé. Réessayez dans un instant.",
+    "error-UNKNOWN": "Le serveur n’a pas répondu à temps. Vérifiez si la modification a été enregistrée avant de réessayer.",
+    "error-NOSPACE": "Le disque du serveur est plein. Contactez votre administrateur.",
+    "error-NOAUTH": "Votre accès n’est plus valable. Rechargez la page et reconnectez-vous.",
+    "error-EXPIRED": "La réservation a expiré. Sélectionnez de nouveau les places.",
     "error-unexpected": "Une erreur s’est produite. Veuillez recharger la page.",
 
     "username": "Nom d’utilisateur",

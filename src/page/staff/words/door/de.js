@@ -34,6 +34,8 @@ export default {
     "not-admitted": "nicht eingelassen",
     "failed": "Einlass fehlgeschlagen",
     "already": "Bereits eingelassen",
+    "admitted-at": "{seat} wurde eingelassen: {time}.",
+    "admitted-at-door": "{seat} wurde eingelassen: {time}, Eingang {door}.",
     "wrong-event": "Falsche Veranstaltung",
     "void": "Ticket entwertet",
     "void-text": "Dieses Ticket wurde storniert, weitergegeben oder durch ein neues ersetzt.",

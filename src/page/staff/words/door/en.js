@@ -34,6 +34,8 @@ export default {
     "not-admitted": "not admitted",
     "failed": "Check-in failed",
     "already": "Already checked in",
+    "admitted-at": "{seat} was admitted at {time}.",
+    "admitted-at-door": "{seat} was admitted at {time}, door {door}.",
     "wrong-event": "Wrong event",
     "void": "Void ticket",
     "void-text": "This ticket was cancelled, given to someone else or replaced by a new one.",

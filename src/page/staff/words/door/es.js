@@ -34,6 +34,8 @@ export default {
     "not-admitted": "no admitido",
     "failed": "Error al validar",
     "already": "Ya validada",
+    "admitted-at": "{seat}: entrada registrada a las {time}.",
+    "admitted-at-door": "{seat}: entrada registrada a las {time}, puerta {door}.",
     "wrong-event": "Evento equivocado",
     "void": "Entrada anulada",
     "void-text": "Esta entrada se ha cancelado, cedido o sustituido por otra.",

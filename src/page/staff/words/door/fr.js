@@ -34,6 +34,8 @@ export default {
     "not-admitted": "pas entré",
     "failed": "Échec du contrôle",
     "already": "Déjà contrôlé",
+    "admitted-at": "{seat} : entrée enregistrée à {time}.",
+    "admitted-at-door": "{seat} : entrée enregistrée à {time}, porte {door}.",
     "wrong-event": "Mauvais événement",
     "void": "Billet annulé",
     "void-text": "Ce billet a été annulé, cédé ou remplacé par un nouveau.",
