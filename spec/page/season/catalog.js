@@ -20,6 +20,8 @@ exports.install = async ({ buyer, open }) => {
     await offer.press("Enter");
     await dialog.getByRole("button", { name: "Install" }).press("Enter");
     const installed = (name) => page.getByRole("region", { name, exact: true });
-    assert.equal(await installed("transfer").locator("[name=holder]").inputValue(), "<b>Playhouse</b> = Ltd");
-    assert.deepEqual([await offer.count(), await installed("stripe").count()], [0, 0]);
+    assert.equal(await installed("Bank transfer").getByLabel("Account holder").inputValue(), "<b>Playhouse</b> = Ltd");
+    await installed("Bank transfer").getByLabel("Time to pay").waitFor();
+    await inspect(page, "plugin-settings");
+    assert.deepEqual([await offer.count(), await installed("Stripe").count()], [0, 0]);
 };

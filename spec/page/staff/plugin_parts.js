@@ -54,7 +54,7 @@ async function boxOffice(page, { open, command }) {
     const save = () => card.getByRole("button", { name: "Save settings" }).click();
     const values = async () => Object.fromEntries((await command("plugins", { name: "directions" })).settings
         .filter((/** @type {any} */ one) => "value" in one).map((/** @type {any} */ one) => [one.name, one.value]));
-    await card.getByLabel("stop").fill("<img src=x>=1");
+    await card.getByLabel("Stop", { exact: true }).fill("<img src=x>=1");
     await card.getByLabel("map").selectOption("Yes");
     await card.getByLabel("extra").fill('{"a":[1]}');
     await card.getByLabel("walk").fill("soon");

@@ -1,7 +1,8 @@
 /* The installed plugins, each with a form that is built from the schema of its settings. */
 import { fill, h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
-import { useWords } from "../parts/assets.js";
+import { describeSetting, pluginSummary, pluginTitle } from "../data/plugin_names.js";
+import { LANGUAGES, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 import { pluginCatalog } from "./plugin_catalog.js";
 
@@ -25,7 +26,9 @@ function controlFor(setting) {
     const common = { name: setting.name, required: setting.required };
     const choices = setting.type === "bool" ? ["true", "false"] : setting.choices;
     if (choices) {
-        const label = (/** @type {string} */ one) => setting.type !== "bool" ? one : t(one === "true" ? "yes" : "no");
+        /** @type {Record<string, string>} */
+        const names = setting.type === "bool" ? { true: t("yes"), false: t("no") } : setting.name === "language" ? LANGUAGES : {};
+        const label = (/** @type {string} */ one) => Object.hasOwn(names, one) ? names[one] : one;
         return h("select", common,
             h("option", { value: "" }, fallback ? t("default-is", { value: label(fallback) }) : t("not-set")),
             choices.map((one) => h("option", { value: one, selected: one === value }, label(one))));
@@ -44,8 +47,19 @@ function controlFor(setting) {
 function settingsForm(plugin, result, dirtyChecks) {
     const fields = plugin.settings.map((setting) => {
         const control = controlFor(setting);
-        return { setting, control, saved: control.value };
-    });
+        return { ...describeSetting(plugin.name, setting), control, saved: control.value };
+    }).sort((a, b) => a.position - b.position);
+    /** Returns the grid with either the advanced or the other settings, or false if there are none. @param {boolean} wanted */
+    function grid(wanted) {
+        const cells = fields.filter(({ advanced }) => advanced === wanted).map(({ label, help, control }) => {
+            const id = `help-${plugin.name}-${control.name}`;
+            if (help) control.setAttribute("aria-describedby", id);
+            return h("div", { class: control.tagName === "TEXTAREA" && "full" }, h("label", null, label, control),
+                help ? h("span", { class: "help", id }, help) : null);
+        });
+        return cells.length > 0 && h("div", { class: "plugin-settings" }, cells);
+    }
+    const advancedGrid = grid(true);
     dirtyChecks.push(() => fields.some(({ control, saved }) => control.value !== saved));
     const save = h("button", { class: "primary" }, t("save-settings"));
     async function submit() {
@@ -60,8 +74,8 @@ function settingsForm(plugin, result, dirtyChecks) {
     return h("form", { class: "stack", onsubmit(/** @type {Event} */ event) {
         event.preventDefault();
         void runAction(save, result, submit);
-    } }, fields.map(({ setting, control }) => h("label", null, setting.name,
-        setting.help && h("span", { class: "soft small" }, ` ${setting.help}`), control)), h("div", { class: "line" }, save));
+    } }, grid(false), advancedGrid && h("details", null, h("summary", null, t("advanced")), advancedGrid),
+    h("div", { class: "line" }, save));
 }
 
 /** Returns the button that disables or enables a plugin. The page then reloads, because the menu may change.
@@ -69,7 +83,7 @@ function settingsForm(plugin, result, dirtyChecks) {
 function switchButton(plugin, result) {
     const button = h("button", { class: "quiet" }, t(plugin.enabled ? "disable" : "enable"));
     button.onclick = () => runAction(button, result, async () => {
-        if (plugin.enabled && !await confirmDialog(t("disable-question", { name: plugin.name }), t("disable"),
+        if (plugin.enabled && !await confirmDialog(t("disable-question", { name: pluginTitle(plugin.name) }), t("disable"),
             { danger: true, text: t("disable-text") })) return;
         await runCommand("usher:change-plugin", { name: plugin.name, verb: plugin.enabled ? "disable" : "enable" });
         location.reload();
@@ -80,11 +94,12 @@ function switchButton(plugin, result) {
 /** Returns the card for an installed plugin. Its settings form adds a function to `dirtyChecks` that reports unsaved changes.
  * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
 function pluginCard(plugin, dirtyChecks) {
-    const result = h("div");
-    return h("section", { class: "card stack", "aria-label": plugin.name },
-        h("div", { class: "line" }, h("h2", null, plugin.name),
-            h("span", { class: "soft" }, plugin.version, !plugin.enabled && ` (${t("disabled")})`), switchButton(plugin, result)),
-        plugin.summary && h("p", null, plugin.summary),
+    const result = h("div"), title = pluginTitle(plugin.name), summary = pluginSummary(plugin);
+    return h("section", { class: "card stack plugin", "aria-label": title },
+        h("div", { class: "line" }, h("h2", null, title),
+            h("span", { class: "soft small" }, title.toLowerCase() !== plugin.name && `${plugin.name} `, plugin.version),
+            !plugin.enabled && h("span", { class: "badge warn" }, t("disabled")), switchButton(plugin, result)),
+        summary && h("p", { class: "soft" }, summary),
         plugin.settings.length > 0 && settingsForm(plugin, result, dirtyChecks), result,
         plugin.permissions.length > 0 && h("details", null, h("summary", null, t("plugin-permissions")),
             h("ul", { class: "note" }, plugin.permissions.map((text) => h("li", null, text)))));

@@ -23,6 +23,7 @@ export default {
     "default-is": "Standard ({value})",
     "not-set": "Nicht gesetzt",
     "duration-example": "Zum Beispiel 15m",
+    "advanced": "Erweiterte Einstellungen",
     "save-settings": "Einstellungen speichern",
     "settings-saved": "Die Einstellungen wurden gespeichert.",
     "enable": "Einschalten",

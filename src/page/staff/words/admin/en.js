@@ -24,6 +24,7 @@ export default {
     "default-is": "Default ({value})",
     "not-set": "Not set",
     "duration-example": "For example, 15m",
+    "advanced": "Advanced settings",
     "save-settings": "Save settings",
     "settings-saved": "The settings were saved.",
     "enable": "Enable",

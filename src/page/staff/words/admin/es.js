@@ -23,6 +23,7 @@ export default {
     "default-is": "Predeterminado ({value})",
     "not-set": "Sin definir",
     "duration-example": "Por ejemplo, 15m",
+    "advanced": "Ajustes avanzados",
     "save-settings": "Guardar ajustes",
     "settings-saved": "Se guardaron los ajustes.",
     "enable": "Activar",

@@ -23,6 +23,7 @@ export default {
     "default-is": "Par défaut ({value})",
     "not-set": "Non défini",
     "duration-example": "Par exemple 15m",
+    "advanced": "Réglages avancés",
     "save-settings": "Enregistrer les réglages",
     "settings-saved": "Les réglages ont été enregistrés.",
     "enable": "Activer",
