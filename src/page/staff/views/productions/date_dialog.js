@@ -12,16 +12,21 @@ const t = useWords("productions");
 /** Returns the local start of a date as the value of a datetime-local input. @param {ProgrammeDate} date */
 export const localStartOf = (date) => new Date(date.starts_at + date.utc_offset_ms).toISOString().slice(0, 16);
 
+/** Resolves to the sentence that says whether buyers get a mail about a moved or cancelled date. */
+async function mailNote() {
+    /** @type {{ sends_mail?: boolean }[]} */
+    const plugins = await runCommand("usher:shop-features");
+    return t(plugins.some((one) => one.sends_mail) ? "cancel-mails" : "cancel-no-mails");
+}
+
 /** Runs a cancellation once the user has confirmed it. Resolves to a summary of the result, or to undefined if the user declines.
  * @param {string} question @param {string} verb @param {string} command @param {Record<string, string>} values */
 export async function cancelAfterConfirmation(question, verb, command, values) {
-    /** @type {{ sends_mail?: boolean }[]} */
-    const plugins = await runCommand("usher:shop-features");
-    const sendsMail = plugins.some((one) => one.sends_mail);
-    const text = h("p", null, t("cancel-text"), " ", t(sendsMail ? "cancel-mails" : "cancel-no-mails"));
+    const text = h("p", null, t("cancel-text"), " ", await mailNote());
     if (!await confirmDialog(question, verb, { text, danger: true, dismiss: t("keep") })) return undefined;
     const { cancelled, failed_count: failed } = await runCommand(command, values);
-    return `${t("cancelled-orders", { count: cancelled })} ${failed > 0 ? t("failed-orders", { count: failed }) : ""}`.trim();
+    return [t("cancelled-orders", { count: cancelled }), cancelled > 0 && t("see-refunds"),
+        failed > 0 && t("failed-orders", { count: failed })].filter(Boolean).join(" ");
 }
 
 /** Returns the actions that a date allows besides moving it. Each resolves to a message if it has changed something.
@@ -45,7 +50,7 @@ function actionsFor(date) {
 
 /** Shows the dialog for a date. Resolves to a message about the change, or to "" if there was none.
  * @param {ProgrammeDate} date @returns {Promise<string>} */
-export function changeDate(date) {
+export async function changeDate(date) {
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });
     const move = h("button", { class: "primary" }, t("move-date")), errorSlot = h("div");
     /** Runs a button's action, and closes the dialog if the action returns a message about a change.
@@ -59,7 +64,7 @@ export function changeDate(date) {
         button.onclick = () => perform(button, run);
         return button;
     });
-    const help = date.sale.state === "draft" ? undefined : t("move-help");
+    const help = date.sale.state === "draft" ? undefined : `${t("move-help")} ${await mailNote()}`;
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled" && [field(t("new-start"), start, { help }), move], buttons, errorSlot,
         h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));

@@ -1,5 +1,6 @@
 /* The page of one production: its state, its dates, and the actions that concern the whole run. */
 import { fill, h } from "../../../shared/dom.js";
+import { publicPath } from "../../../shared/paths.js";
 import { runCommand } from "../../data/ask.js";
 import { formatNumber } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
@@ -12,6 +13,8 @@ import { NEW, formatIn, formatLocal, poster, pricesOf, runOf, saleBadge, takenOf
 /** @typedef {import("./parts.js").ProgrammeDate} ProgrammeDate */
 
 const t = useWords("productions");
+
+const YEAR_MS = 365 * 86400000;
 
 /** Returns the sentences that explain who can buy, and from when. @param {Production} production */
 function saleNotes(production) {
@@ -28,6 +31,12 @@ function figures(production) {
     return h("dl", { class: "figures" }, [[t("dates"), formatNumber(count)], [t("seats-taken"), formatNumber(capacity - free)],
         [t("seats-free"), formatNumber(free)], [t("prices"), pricesOf(production) || "–"]]
         .map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
+}
+
+/** Returns the URL of the report on a production's sales of the last year, by date. @param {string} production */
+function salesUrl(production) {
+    const from = new Date(Date.now() - YEAR_MS).toISOString().slice(0, 8) + "01";
+    return `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, by: "event", production })}`;
 }
 
 class Overview {
@@ -86,7 +95,11 @@ class Overview {
                 production.status === "draft"
                     && this.#button(t("publish"), { class: "primary" }, () => this.#setStatus("published", t("published"))),
                 h("a", { class: "button", href: staffUrl("productions", this.#id, "edit") }, t("edit")),
-                h("a", { class: "button", href: `${staffUrl("productions", NEW)}?from=${this.#id}` }, t("copy"))));
+                h("a", { class: "button", href: `${staffUrl("productions", NEW)}?from=${this.#id}` }, t("copy")),
+                production.status !== "draft" && [
+                    h("a", { class: "button", href: salesUrl(this.#id) }, t("sales")),
+                    h("a", { class: "button", href: publicPath(`/?production=${this.#id}`), target: "_blank" },
+                        t("view-in-shop"))]));
     }
 
     /** Returns the list item for one date, with its sale state and a button that changes the date. @param {ProgrammeDate} date */
