@@ -90,8 +90,9 @@ export async function open({ user }) {
             const options = { danger: true, text: t("revoke-text") };
             if (!await confirmDialog(t("revoke-question", { name }), t("revoke"), options)) return;
             await runAction(button, errorSlot, async () => {
-                await runCommand("key", { action: "revoke", name });
-                fill(secret);
+                const { created_keys: created } = await runCommand("key", { action: "revoke", name });
+                fill(secret, created && h("p", { class: "note", role: "status" },
+                    t("created-logins", { name, names: created.join(", ") })));
                 await refresh();
                 list.focus();
                 announce(t("revoked", { name }));

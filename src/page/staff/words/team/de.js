@@ -27,4 +27,6 @@ export default {
     "revoke-question": "Zugang von {name} entziehen?",
     "revoke-text": "Er funktioniert sofort auf keinem Gerät mehr. Frühere Verkäufe behalten den Namen.",
     "revoked": "Der Zugang von {name} wurde entzogen.",
+    "created-logins": "{name} hat die Schlüssel dieser Zugänge gesehen, die weiter gelten: {names}. Entziehen Sie auch diese, "
+        + "wenn Sie der Person nicht mehr vertrauen.",
 };

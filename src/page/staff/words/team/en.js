@@ -28,4 +28,6 @@ export default {
     "revoke-question": "Revoke the login of {name}?",
     "revoke-text": "It stops working immediately on all devices. Past sales keep the name.",
     "revoked": "The login of {name} was revoked.",
+    "created-logins": "{name} has seen the keys of these logins, which still work: {names}. Revoke them too if you no longer "
+        + "trust this person.",
 };

@@ -27,4 +27,6 @@ export default {
     "revoke-question": "¿Revocar el acceso de {name}?",
     "revoke-text": "Deja de funcionar de inmediato en todos los dispositivos. Las ventas anteriores conservan el nombre.",
     "revoked": "Se revocó el acceso de {name}.",
+    "created-logins": "{name} ha visto las claves de estos accesos, que siguen funcionando: {names}. Revóquelos también si ya "
+        + "no confía en esta persona.",
 };

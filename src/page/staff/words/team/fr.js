@@ -27,4 +27,6 @@ export default {
     "revoke-question": "Révoquer l’accès de {name}\u00a0?",
     "revoke-text": "Il cesse aussitôt de fonctionner sur tous les appareils. Les ventes passées gardent ce nom.",
     "revoked": "L’accès de {name} a été révoqué.",
+    "created-logins": "{name} a vu les clés de ces accès, qui restent valables : {names}. Révoquez-les aussi si vous ne faites "
+        + "plus confiance à cette personne.",
 };
