@@ -52,7 +52,7 @@ class Accounts {
             ...["received", "refunded", "net"].map((name) => pounds(sum(some, name)))];
         const rows = groupsOf(entries, ({ clerk, method }) => `${clerk} ${method}`)
             .map((own) => [own[0].clerk, own[0].method, ...cells(own)]);
-        return [...rows, ["Total", "", ...cells(entries.filter(({ method }) => method !== "Complimentary"))]];
+        return [...rows, ["Total", "", ...cells(entries.filter(({ method }) => method !== "No charge"))]];
     }
 
     /** Returns the sums of a month such as "2031-03", for each production and in all. */

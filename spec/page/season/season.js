@@ -6,7 +6,7 @@ const { inspect } = require("../support/inspect.js");
 const { Accounts, amountsOf, pounds } = require("./accounts.js");
 const { Calendar, TIMEOUT_MS } = require("./people.js");
 
-const ACTIONS_MAX = 60, ONLINE = "Online (test-pay)", PROVIDER = "test-pay";
+const ACTIONS_MAX = 60, ONLINE = "Online (Test payments)", PROVIDER = "Test payments";
 const PLAN = ["section,row,seat,category",
     ...[..."ABCDEFGHJKLMNP"].map((row, i) => `Stalls,${row},1-22,${i < 3 ? "premium" : "stalls"}`),
     ...[..."ABCD"].map((row) => `Balcony,${row},1-28,balcony`)].join("\n");
@@ -48,10 +48,10 @@ async function prepareVenue(owner) {
     await owner.fill("Password", "stage door");
     await owner.press("Log in");
     await owner.go("Plugins");
-    for (const [title, name] of [["Test payments", "test-pay"], ["Email", "mail"]]) {
+    for (const title of ["Test payments", "Email"]) {
         await owner.press(`Install: ${title}`);
         await owner.confirm("Install");
-        await owner.seesHeading(name);
+        await owner.page.getByRole("region", { name: title }).waitFor();
     }
     await owner.go("Team");
     return createLogin(owner, "Maria", "Manager");
@@ -70,6 +70,7 @@ async function addProduction(manager, title, first, last, fillRest) {
     await manager.press("Publish");
     await manager.seesHeading(title);
     await manager.sees("0 of 420 taken");
+    await manager.sees("View in the shop");
 }
 
 /** Each production plays for three weeks, from Thursday to Sunday. */
@@ -162,15 +163,15 @@ async function startSale(clerk, { title, date, seats, child, name }) {
     await clerk.fill("Name", name);
 }
 
-/** Sells tickets at the counter. `method` is "Cash", "Card" or "Comp". */
+/** Sells tickets at the counter. `method` is "Cash", "Card" or "No charge". */
 async function sell({ accounts }, clerk, method, sale) {
     const { tickets, total } = amountsOf(sale);
     await startSale(clerk, sale);
     await clerk.pick(method);
-    await clerk.press(method === "Comp" ? `Issue ${tickets} comps` : `Sell ${tickets} for ${pounds(total)}`);
+    await clerk.press(method === "No charge" ? `Give away ${tickets} tickets` : `Sell ${tickets} for ${pounds(total)}`);
     await clerk.seesHeading(sale.name);
     accounts.book(sale);
-    accounts.pay(clerk.name, method === "Comp" ? "Complimentary" : method, total);
+    accounts.pay(clerk.name, method, total);
 }
 
 /** Reserves seats for a caller until the usual deadline. A reservation is not a sale yet. */
@@ -214,9 +215,9 @@ async function cancelNight({ accounts }, { manager, cashier }, online, inCash) {
     await manager.follow("Hamlet");
     await manager.press("Change Sat, 22 Mar 2031, 19:30");
     await manager.press("Cancel this date");
-    await manager.page.getByText("Buyers with an email address are notified.").waitFor();
+    await manager.page.getByText("cannot be undone. Buyers with an email address are notified.").waitFor();
     await manager.confirm("Cancel this date");
-    await manager.sees("The cancellation affected 2 orders.");
+    await manager.sees("The cancellation affected 2 orders. Any refunds that you still owe");
     await eventually(async () => {
         await cashier.go("Reports");
         await cashier.follow("Refunds");
@@ -252,6 +253,7 @@ async function openDoors({ accounts }, { cashier, door }, codes, reservation) {
     }
     await lookUp(codes[0]);
     await door.seesHeading("Already checked in");
+    await door.sees(/^Stalls-B10 was admitted at 18:\d\d\.$/);
     await lookUp(reservation.name);
     await door.page.getByRole("link", { name: reservation.name }).click();
     await door.seesHeading(`Collect ${pounds(total)}`);
@@ -290,7 +292,7 @@ async function checkMonth({ accounts }, manager, comps) {
         assert.deepEqual(await page.getByRole("definition").allTextContents(),
             [pounds(all[3]), String(all[0]), pounds(all[1]), pounds(all[2])]);
     });
-    await manager.sees(`complimentary tickets worth ${pounds(amountsOf(comps).total)}`);
+    await manager.sees(`tickets worth ${pounds(amountsOf(comps).total)} that were given away`);
     await look(manager, "sales");
     const [download] = await Promise.all([page.waitForEvent("download"), manager.press("Download CSV")]);
     const lines = readFileSync(await download.path(), "utf8").trim().replaceAll('"', "").split("\r\n").slice(1);
@@ -327,7 +329,7 @@ exports.play = async ({ buyer }) => {
     await buyOnline(venue, { title: "The Seagull", date: 2, name: "Bo Chen", seats: ["Stalls-D9"], code: "SPRING" });
     await sell(venue, cashier, "Cash", hamlet(1, "Jo Weiß", ["Stalls-E1", "Stalls-E2"], { child: "Stalls-E2" }));
     await sell(venue, cashier, "Card", { title: "Cabaret", date: 12, name: "Sam Roy", seats: ["Stalls-A1", "Balcony-D28"] });
-    await sell(venue, manager, "Comp", comps);
+    await sell(venue, manager, "No charge", comps);
     await reserve(cashier, reservation);
     await exchange(venue, cashier, exchanged, ["Stalls-G7", "Stalls-G8"]);
     await cancelNight(venue, staff, online, inCash);

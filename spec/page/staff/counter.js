@@ -71,5 +71,5 @@ exports.included = async (tools) => {
     const { visit, command } = box(tools);
     const { order } = await command("book", { event: "1", customer: "ann", seats: ["D1", "D2"] });
     const page = await visit(`/staff/orders/${order}`);
-    assert.equal(await page.getByRole("row", { name: "VAT" }).getByRole("cell").last().textContent(), "€6.61");
+    assert.equal(await page.getByRole("row", { name: "VAT" }).getByRole("cell").last().textContent(), "incl. €6.61");
 };

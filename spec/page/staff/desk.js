@@ -84,13 +84,18 @@ exports.sells = async (tools) => {
     await page.goto("/staff/events/dinner");
     await select(page, "Balcony-A1");
     await page.getByLabel("Meal").selectOption("fish");
-    await choose(page, "Comp");
-    await press(page, "Issue 1 comp");
+    await choose(page, "No charge");
+    await press(page, "Give away 1 ticket");
     assert.deepEqual(await moneyOf(await shownOrder(page)), ["payment comp 2650"]);
 
     const german = await visit("/staff/events/dinner", { locale: "de-DE" });
     await select(german, "Stalls-B1");
     await german.getByRole("button", { name: /^1 für 43,50\s£ verkaufen$/ }).waitFor();
+    assert.match(await german.locator(".legend").textContent(), /^Stalls43,50\s£Balcony26,50\s£$/);
+    await must("close-event", { event: "dinner" });
+    await select(german, "Stalls-B2");
+    await german.getByRole("alert").getByText("Der Verkauf für diesen Termin ist geschlossen.").waitFor();
+    await must("open-event", { event: "dinner" });
 };
 
 exports.reserves = async (tools) => {

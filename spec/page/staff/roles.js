@@ -98,6 +98,9 @@ exports.sales = async (tools) => {
         await book(tools, key, { event: day % 4 ? "lear-2" : "markup-1", seats: [`B${day}`], set_price: day * 1000,
             method: day === 3 ? "comp" : "card", booked_at: `2025-02-${String(day).padStart(2, "0")}T12:00:00Z` });
     }
+    // A free event has no currency, and must not get a chart of its own.
+    await tools.command("add-event", { id: "free", chart: "hall" });
+    await tools.command("book", { event: "free", customer: "fay", seats: ["A1"], booked_at: "2025-03-01T12:00:00Z" });
     const page = await visit(tools, key, "/staff/reports/sales");
     await page.getByLabel("From").fill("2025-02-01");
     await page.getByLabel("To", { exact: true }).fill("2025-02-28");
@@ -107,7 +110,7 @@ exports.sales = async (tools) => {
     const heights = await page.locator(".bar-chart i")
         .evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().height));
     assert.deepEqual([heights.length, Math.round(heights[27] / heights[6])], [28, 4]);
-    await page.getByText("The total includes complimentary tickets worth €30.00").waitFor();
+    await page.getByText("The total includes tickets worth €30.00 that were given away").waitFor();
     await inspect(page, "sales");
     assert.ok((await exported(page)).endsWith(`"'=1+1 <b>Cats</b>","EUR",7,1120,0,1120\r\n`));
     await page.getByRole("link", { name: "King Lear" }).press("Enter");
@@ -116,6 +119,13 @@ exports.sales = async (tools) => {
     await page.getByRole("img", { name: "The highest bar is February 2025, with €2,940.00." }).waitFor();
     assert.equal(await page.getByRole("option", { name: "King Lear", exact: true }).count(), 1);
     await inspect(page, "sales-of-one-production");
+    await page.getByRole("combobox", { name: "Production", exact: true }).selectOption("");
+    await page.getByRole("img", { name: "The highest bar is February 2025, with €4,060.00." }).waitFor();
+    assert.equal(await page.locator(".bar-chart").count(), 1);
+
+    await page.route("**/v1/usher:production", (route) => route.fulfill({ status: 403, json: { code: "NOPERM" } }));
+    await page.goto("/staff/reports/sales?production=lear");
+    await page.getByRole("alert").getByText("You do not have permission").waitFor();
 };
 
 exports.changes = async (tools) => {
@@ -129,8 +139,8 @@ exports.changes = async (tools) => {
     assert.equal((await rowsOf(page)).length, 50);
     await page.getByRole("button", { name: "Show more" }).press("Enter");
     await page.getByRole("button", { name: "Show more" }).waitFor({ state: "detached" });
-    assert.equal((await rowsOf(page)).length, 62);
-    assert.equal((await exported(page)).split("\r\n").length, 64);
+    assert.equal((await rowsOf(page)).length, 63);
+    assert.equal((await exported(page)).split("\r\n").length, 65);
 };
 
 exports.unsaved = async (tools) => {

@@ -58,7 +58,7 @@ exports.demo = async (tools) => {
     await page.getByRole("link", { name: "Inception" }).click();
     /** @param {number} count */
     async function find(count) {
-        await page.getByLabel("Number of seats").fill(String(count));
+        await page.getByRole("spinbutton", { name: "Seats" }).fill(String(count));
         await page.getByRole("button", { name: "Find seats" }).click();
     }
     await find(4);

@@ -15,6 +15,7 @@ import { staffUrl, poll } from "../parts/go.js";
 import { errorBox } from "../parts/problem.js";
 import { blockedPanel, housePanel } from "./blocked_panel.js";
 import { detailsPanel } from "./details_panel.js";
+import { categoriesByPrice, legend } from "./legend.js";
 import { datesPanel, movePanel, swapPanel } from "./move_panel.js";
 import { chosenPlaces, orderPanel, seatsOf } from "./order_panel.js";
 import { loadQuestions } from "./questions.js";
@@ -238,9 +239,9 @@ export async function open({ params: [id], query }) {
     const [layout, seats, prices, questions, hasLedger] = await Promise.all([fetchLayout(event.chart),
         request("GET", `${path}/seats`), runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
         loadQuestions(id), hasTicketCodes()]);
-    const counts = countsLine(event);
+    const counts = countsLine(event), categories = categoriesByPrice(layout, prices);
     const panel = h("section", { class: "panel", tabindex: -1, "aria-label": t("selection") });
-    const map = createSeatMap({ layout, taken: seats.taken, describe, name: t("map-of", { title: titleOf(event) }),
+    const map = createSeatMap({ layout, taken: seats.taken, categories, describe, name: t("map-of", { title: titleOf(event) }),
         canSelect: () => true, onSelect: (seat) => { selectSeat(desk, panel, seat); },
         onArea: ({ area }) => { addStandingPlace(desk, area); } });
     const desk = createDesk({ event, prices, questions, hasLedger }, map, panel, counts);
@@ -266,7 +267,8 @@ export async function open({ params: [id], query }) {
     return {
         title: titleOf(event), wide: true,
         element: h("div", { class: "desk", onkeydown: (/** @type {KeyboardEvent} */ key) => resetOnEscape(desk, key) },
-            eventHeader(event, ""), counts.element, h("div", { class: "map-place" }, map.element), panel),
+            eventHeader(event, ""), counts.element,
+            h("div", { class: "map-place" }, legend(categories, prices), map.element), panel),
         close() {
             stopPolling();
             stream.close();

@@ -154,7 +154,7 @@ export function orderPanel(desk, task) {
         placeName({ ...place, seat: desk.nameOf(place.seat) })))),
     here.length > 1 && live && h("p", { class: "small soft" }, t("some-seats")),
     otherEvents.length > 0 && otherEventsNote(order, otherEvents),
-    order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
+    order.price > 0 && live && h("div", null, priceLines(order, desk.prices),
         h("p", { class: "sum" }, money(order.price, order.currency))),
     paymentPanel(desk, order), live && orderActions(desk, task, chosen),
     live && order.status === "booked" && admission(order, event), answerList(order, event));

@@ -6,16 +6,27 @@ import { money } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { useWords } from "../parts/assets.js";
 import { focusFault, textField } from "./fields.js";
+import { categoryName } from "./legend.js";
 
 const t = useWords("counter");
 
+/** Returns the label of a line of tickets, such as "Stalls, Child".
+ * @param {import("../data/ask.js").Line} line @param {import("./legend.js").Prices} prices */
+function ticketLabel({ category = "default", type }, prices) {
+    const typeName = type && (prices?.prices.find((one) => one.type === type)?.type_name ?? type);
+    return [category !== "default" && categoryName(category), typeName].filter(Boolean).join(", ");
+}
+
 /** Returns a table with the price breakdown of an order.
- * @param {import("../data/ask.js").Line[]} lines @param {string|null} currency */
-export function priceLines(lines, currency) {
-    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr", null,
-        h("td", null, line.text ?? [line.category, line.type].filter((word) => word && word !== "default").join(", ")),
-        h("td", { class: "number" }, line.count > 1 || !line.text ? `${line.count} × ${money(line.price, currency)}` : ""),
-        h("td", { class: "number" }, money(line.included ?? line.total, currency))))));
+ * @param {import("../data/ask.js").Order} order @param {import("./legend.js").Prices} prices */
+export function priceLines({ lines, currency }, prices) {
+    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr",
+        { class: line.included !== undefined && "soft" },
+        h("td", null, line.text ?? ticketLabel(line, prices)),
+        h("td", { class: "number" }, line.included === undefined && (line.count > 1 || !line.text)
+            ? `${line.count} × ${money(line.price, currency)}` : ""),
+        h("td", { class: "number" }, line.included === undefined ? money(line.total, currency)
+            : t("amount-included", { price: money(line.included, currency) }))))));
 }
 
 /** Asks a manager why the rules should be overridden. Resolves to the reason, or to "" if the dialog is dismissed.

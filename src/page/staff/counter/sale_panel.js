@@ -54,7 +54,7 @@ function typeChoice(desk, label, category, changed) {
         changed();
     } }, kinds.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
         selected: (desk.draft.types.get(label) ?? "") === (one.type ?? "") },
-        `${one.type_name ?? one.type ?? t("full-price")} ${money(one.price, desk.prices.currency)}`)));
+        `${one.type_name ?? one.type ?? t("full-price")} ${money(one.all_in ?? one.price, desk.prices.currency)}`)));
     return select;
 }
 
@@ -182,7 +182,7 @@ export function salePanel(desk, task) {
         fill(errorSlot, rejected && rejection(desk, task, response));
         fill(quoteSlot, !rejected && [
             response.codes_ignored?.length > 0 && h("p", { class: "fault" }, t("code-ignored", { code: desk.draft.code })),
-            response.lines.length > 1 && priceLines(response.lines, response.currency),
+            response.lines.length > 1 && priceLines(response, desk.prices),
             response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency))]);
     }
     function changed() {
@@ -232,7 +232,7 @@ export function salePanel(desk, task) {
             method, (chosen) => {
                 desk.draft.method = chosen;
                 desk.set(task);
-            }), submit,
+            }), method === "comp" && h("p", { class: "soft small" }, t("comp-help")), submit,
         !task.unblock && h("div", { class: "minor" }, button("hold", () => placeOrder("hold", fields.plain())),
             blockButtons(desk, task, button))));
     changed();

@@ -5,6 +5,7 @@ import { runCommand, dryRun } from "../data/ask.js";
 import { useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 import { actionButton, panelForm } from "./fields.js";
+import { categoryName } from "./legend.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
 
@@ -35,7 +36,7 @@ export function startPanel(desk, task) {
     const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });
     const categories = (desk.event.categories ?? []).filter((name) => name !== "default");
     const category = h("select", { id: "category" }, h("option", { value: "" }, t("best-available")),
-        categories.map((name) => h("option", { value: name }, name)));
+        categories.map((name) => h("option", { value: name }, categoryName(name))));
     const button = h("button", { class: "primary", id: "find" }, t("find-seats"));
     const find = () => runAction(button, errorSlot, async () => {
         const order = await dryRun("best", { events: desk.event.event, customer: desk.draft.customer,
@@ -47,6 +48,6 @@ export function startPanel(desk, task) {
         document.getElementById("sell")?.focus();
     });
     return panelForm(find, task.note, h("h2", null, t("choose-seats")), h("p", { class: "soft" }, t("choose-help")),
-        h("div", { class: "line fields" }, h("label", null, t("seat-count"), count),
+        h("div", { class: "line fields" }, h("label", { class: "narrow" }, t("seat-count"), count),
             categories.length > 1 && h("label", null, t("category"), category)), button, errorSlot, salesSwitch(desk));
 }

@@ -45,6 +45,7 @@ function valueText(value, name, entry) {
 function detailLines(entry) {
     return Object.entries(entry.details ?? {}).map(([name, value]) => {
         const sides = typeof value === "object" && ("from" in value || "to" in value) ? [value.from, value.to] : [value];
+        if (sides.length > 1 && (sides[0] ?? null) === null) sides.shift(); // The field had no value before.
         return t("detail", { name: wordFor("field", name),
             value: sides.map((side) => valueText(side, name, entry)).join(" → ") });
     });

@@ -2,6 +2,7 @@
 import { announce, fill, h } from "../../../shared/dom.js";
 import { formatTime } from "../../../shared/time.js";
 import { runCommand } from "../../data/ask.js";
+import { pluginTitle } from "../../data/plugin_names.js";
 import { staffLocale, venueZone } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { errorBox, runAction } from "../../parts/problem.js";
@@ -24,7 +25,7 @@ export const formatDay = (text, options) => formatTime(Date.parse(text), staffLo
 /** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:", and a plugin, such as a
  * payment provider, as an online sale. @param {string} [user] */
 export function userName(user) {
-    if (user?.startsWith("plugin:")) return t("online-by", { plugin: user.slice("plugin:".length) });
+    if (user?.startsWith("plugin:")) return t("online-by", { plugin: pluginTitle(user.slice("plugin:".length)) });
     return user ? user.replace(/^key:/, "") : t("online");
 }
 

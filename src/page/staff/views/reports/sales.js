@@ -88,7 +88,8 @@ function groupTable(page, filters) {
             && `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, to, by: "event", production: row.production })}`;
         return tableRow(columns, [[dates ? h("a", { href: dates }, name) : name,
             row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at))], formatNumber(row.tickets),
-        ...[row.ticket_prices, row.charges, row.total].map((amount) => money(amount, row.currency))]);
+        ...[row.ticket_prices, row.charges, row.total].map((amount) => amount || row.currency
+            ? money(amount, row.currency) : "–")]);
     }
     const body = h("tbody", null, page.rows.map(render));
     return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-sales"))),
@@ -109,7 +110,9 @@ async function load(filters) {
         readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
     if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
     const periods = periodsBetween(from, to, unit);
-    return h("div", { class: "stack" }, [...new Set(series.map((row) => row.currency))]
+    // Events without prices would get an empty chart of their own, so they appear only in the table.
+    const priced = series.filter((row) => row.currency || row.total !== 0);
+    return h("div", { class: "stack" }, [...new Set(priced.map((row) => row.currency))]
         .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit, comps)),
     groupTable(groups, filters));
 }
@@ -134,7 +137,10 @@ export async function openSales(query) {
         choiceField("by", t("group-by"), GROUPS.map((name) => [name, t(`by-${name}`)]), query.get("by"))];
     const production = query.get("production");
     if (production) {
-        const { title } = await runCommand("usher:production", { id: production }).catch(() => ({ title: production }));
+        const { title } = await runCommand("usher:production", { id: production }).catch((problem) => {
+            if (problem.code !== "NOTFOUND") throw problem;
+            return { title: production }; // The sales of a removed production remain.
+        });
         fields.push(choiceField("production", t("by-production"), [[production, title], ["", t("all-productions")]], production));
     }
     return filteredReport(fields, load, exportCsv);

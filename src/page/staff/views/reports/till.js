@@ -3,6 +3,7 @@ import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";
 import { csv, decimal, download } from "../../data/csv.js";
+import { pluginTitle } from "../../data/plugin_names.js";
 import { formatNumber, venueZone } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
@@ -17,7 +18,11 @@ const t = useWords("reports");
 const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
 
 /** @param {string} [method] */
-const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : method;
+const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : pluginTitle(method);
+
+/** Returns the name of a clerk. A payment without a user was recorded by staff or a program that needed no login.
+ * @param {string} [user] */
+const clerkName = (user) => user ? userName(user) : t("no-login");
 
 /** Fetches one day's payments and refunds, summed by currency, user and payment method.
  * @param {string} day @returns {Promise<Takings[]>} */
@@ -41,7 +46,7 @@ function currencySection(rows, day) {
         .map((amount) => money(amount, currency))];
     const body = h("tbody");
     for (const user of new Set(rows.map((row) => row.user))) {
-        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, userName(user));
+        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, clerkName(user));
         body.append(...own.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)],
             row.method === "comp" ? "not-counted" : null)));
         if (own.length > 1) body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(own))], "subtotal"));
@@ -68,7 +73,7 @@ async function load({ day }) {
 
 /** Downloads one day's takings as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv({ day }) {
-    const rows = (await fetchTakings(day)).map((row) => [day, userName(row.user), methodName(row.method),
+    const rows = (await fetchTakings(day)).map((row) => [day, clerkName(row.user), methodName(row.method),
         row.currency, row.payments, ...[row.received, row.refunded, row.net].map((amount) => decimal(amount, row.currency))]);
     const headings = ["day", "clerk", "method", "currency", "payments", "received", "refunded", "net"].map((key) => t(key));
     download(`${t("file-till")}-${day}.csv`, csv([headings, ...rows]));

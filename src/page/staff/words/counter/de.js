@@ -13,7 +13,7 @@ export default {
     "choose-seats": "Plätze wählen",
     "choose-help": "Klicken Sie auf freie Plätze, um sie zu verkaufen. Ein Klick auf einen verkauften oder reservierten Platz "
         + "öffnet die Bestellung.",
-    "seat-count": "Anzahl der Plätze",
+    "seat-count": "Plätze",
     "category": "Kategorie",
     "best-available": "Beste freie Plätze",
     "find-seats": "Plätze suchen",
@@ -43,16 +43,18 @@ export default {
     "code-summary": "Gutschein oder Aktionscode",
     "code": "Code",
     "code-ignored": "Der Code {code} gilt nicht für diesen Verkauf.",
+    "amount-included": "inkl. {price}",
     "payment": "Zahlung",
     "method-cash": "Bar",
     "method-card": "Karte",
-    "method-comp": "Freikarte",
+    "method-comp": "Gratis",
     "method-reserve": "Reservieren",
     "method-later": "Später",
     "method-original": "Wie bezahlt",
+    "comp-help": "Es wird nichts bezahlt. Die Berichte zeigen den verschenkten Wert.",
     "sell": "{count} verkaufen",
     "sell-for": "{count} für {price} verkaufen",
-    "submit-comp": { one: "{count} Freikarte ausgeben", other: "{count} Freikarten ausgeben" },
+    "submit-comp": { one: "{count} Ticket gratis ausgeben", other: "{count} Tickets gratis ausgeben" },
     "submit-reserve": { one: "{count} Platz reservieren", other: "{count} Plätze reservieren" },
     "hold": "Halten",
     "block": "Sperren",
@@ -121,7 +123,7 @@ export default {
     "ledger-transfer_in": "Von einer anderen Bestellung übertragen: {amount}",
     "ledger-cash": "bar",
     "ledger-card": "Karte",
-    "ledger-comp": "Freikarte",
+    "ledger-comp": "gratis",
     "ledger-elsewhere": "anderweitig bezahlt",
     "ledger-failed": "Die Zahlungen konnten nicht geladen werden.",
 
@@ -147,6 +149,6 @@ export default {
     "price-down": "Der Preis sinkt um {amount}.",
     "collect": "{amount} kassieren",
     "refund": "{amount} erstatten",
-    "difference-as-paid": "Diese Bestellung war eine Freikarte oder wurde anderweitig bezahlt. Die Differenz läuft daher nicht "
-        + "über die Kasse.",
+    "difference-as-paid": "Diese Bestellung war gratis oder wurde anderswo bezahlt. Die Differenz läuft daher nicht über die "
+        + "Kasse.",
 };

@@ -24,13 +24,14 @@ export default {
     "net": "Saldo",
     "online": "Online oder ohne Anmeldung",
     "online-by": "Online ({plugin})",
+    "no-login": "Ohne Anmeldung",
     "all-methods": "Alle Zahlungsarten",
     "method-cash": "Bar",
     "method-card": "Karte",
-    "method-comp": "Freikarte",
+    "method-comp": "Gratis",
     "method-elsewhere": "Anderswo bezahlt",
     "method-gift-card": "Geschenkkarte",
-    "comp-note": "Freikarten stehen mit ihrem Wert in der Liste, zählen aber nicht zu den Summen.",
+    "comp-note": "Gratis ausgegebene Tickets stehen mit ihrem Wert in der Liste, zählen aber nicht zu den Summen.",
     "no-takings": "Am {day} wurde nichts eingenommen oder erstattet.",
 
     "tab-refunds": "Erstattungen",
@@ -133,5 +134,5 @@ export default {
     "field-settings": "Einstellungen",
     "field-truncated": "Zu viele Einzelheiten zum Speichern",
     "with-key": "{name} (Schlüssel)",
-    "comp-sales": "Die Summe enthält Freikarten im Wert von {amount}, für die kein Geld einging.",
+    "comp-sales": "Die Summe enthält gratis ausgegebene Tickets im Wert von {amount}.",
 };

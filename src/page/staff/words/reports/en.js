@@ -25,13 +25,14 @@ export default {
     "net": "Net",
     "online": "Online or no login",
     "online-by": "Online ({plugin})",
+    "no-login": "Without a login",
     "all-methods": "All methods",
     "method-cash": "Cash",
     "method-card": "Card",
-    "method-comp": "Complimentary",
+    "method-comp": "No charge",
     "method-elsewhere": "Paid elsewhere",
     "method-gift-card": "Gift card",
-    "comp-note": "Complimentary tickets are listed with their value, but are not part of the totals.",
+    "comp-note": "Tickets given away at no charge are listed with their value, but are not part of the totals.",
     "no-takings": "No money was received or refunded on {day}.",
 
     "tab-refunds": "Refunds",
@@ -134,5 +135,5 @@ export default {
     "field-settings": "Settings",
     "field-truncated": "Too many details to keep",
     "with-key": "{name} (key)",
-    "comp-sales": "The total includes complimentary tickets worth {amount}, which brought in no money.",
+    "comp-sales": "The total includes tickets worth {amount} that were given away at no charge.",
 };

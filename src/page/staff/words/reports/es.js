@@ -24,13 +24,14 @@ export default {
     "net": "Neto",
     "online": "En línea o sin sesión",
     "online-by": "En línea ({plugin})",
+    "no-login": "Sin sesión",
     "all-methods": "Todas las formas",
     "method-cash": "Efectivo",
     "method-card": "Tarjeta",
-    "method-comp": "Invitación",
+    "method-comp": "Sin cargo",
     "method-elsewhere": "Pagado en otro lugar",
     "method-gift-card": "Tarjeta regalo",
-    "comp-note": "Las invitaciones aparecen con su valor, pero no cuentan en los totales.",
+    "comp-note": "Las entradas regaladas aparecen con su valor, pero no cuentan en los totales.",
     "no-takings": "No se cobró ni se reembolsó nada el {day}.",
 
     "tab-refunds": "Reembolsos",
@@ -133,5 +134,5 @@ export default {
     "field-settings": "Ajustes",
     "field-truncated": "Demasiados detalles para guardarlos",
     "with-key": "{name} (clave)",
-    "comp-sales": "El total incluye invitaciones por valor de {amount}, que no generaron ingresos.",
+    "comp-sales": "El total incluye entradas regaladas por valor de {amount}.",
 };

@@ -24,13 +24,14 @@ export default {
     "net": "Solde",
     "online": "En ligne ou sans connexion",
     "online-by": "En ligne ({plugin})",
+    "no-login": "Sans connexion",
     "all-methods": "Tous moyens",
     "method-cash": "Espèces",
     "method-card": "Carte",
-    "method-comp": "Invitation",
+    "method-comp": "Offert",
     "method-elsewhere": "Payé ailleurs",
     "method-gift-card": "Carte cadeau",
-    "comp-note": "Les invitations figurent avec leur valeur, mais ne comptent pas dans les totaux.",
+    "comp-note": "Les billets offerts figurent avec leur valeur, mais ne comptent pas dans les totaux.",
     "no-takings": "Aucune somme n’a été encaissée ni remboursée le {day}.",
 
     "tab-refunds": "Remboursements",
@@ -133,5 +134,5 @@ export default {
     "field-settings": "Réglages",
     "field-truncated": "Trop de détails pour les conserver",
     "with-key": "{name} (clé)",
-    "comp-sales": "Le total comprend des invitations d’une valeur de {amount}, qui n’ont rien rapporté.",
+    "comp-sales": "Le total comprend des billets offerts d’une valeur de {amount}.",
 };

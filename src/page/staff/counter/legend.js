@@ -1,0 +1,33 @@
+/* The price categories of an event, as the counter's map colors them. */
+import { h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
+import { capitalize } from "../data/words.js";
+
+/** The response of the command `prices`, or null if the event has none.
+ * @typedef {{ currency: string|null, prices: { category: string, type?: string, type_name?: string, price: number,
+ *   all_in?: number }[] }|null} Prices */
+
+/** Returns a category's name, such as "Rear stalls". @param {string} category */
+export const categoryName = (category) => capitalize(category.replaceAll("_", " "));
+
+/** Returns the full price of a category including fees, or 0. @param {Prices} prices @param {string} category */
+function fullPrice(prices, category) {
+    const entry = prices?.prices.find((one) => one.category === category && !one.type);
+    return entry?.all_in ?? entry?.price ?? 0;
+}
+
+/** Returns the categories of a layout, the most expensive first. The shop assigns its colors in the same order.
+ * @param {import("../../shared/map/house.js").Layout} layout @param {Prices} prices */
+export function categoriesByPrice({ rows, areas }, prices) {
+    const used = new Set([...rows.flatMap((row) => row.seats), ...areas].map((place) => place.category));
+    return [...used].sort((a, b) => fullPrice(prices, b) - fullPrice(prices, a));
+}
+
+/** Returns the list of categories with their colors and full prices, or null if there is only the default category.
+ * @param {string[]} categories @param {Prices} prices */
+export function legend(categories, prices) {
+    if (categories.every((category) => category === "default")) return null;
+    return h("ul", { class: "legend" }, categories.map((category, i) => h("li", null, h("i", { class: `swatch c${i % 8}` }),
+        categoryName(category), fullPrice(prices, category) > 0
+            && h("strong", null, money(fullPrice(prices, category), prices?.currency)))));
+}
