@@ -1,10 +1,11 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 
--- Older nodes lack this module. A policy's copy of this file defines no command there, so they use their own `prices`.
+-- Older nodes lack engine.event_prices. On them, a policy's copy of this file defines no command, so their built-in
+-- `prices` stays in effect.
 local is_supported, event_prices = pcall(require, "engine.event_prices")
 if not is_supported then return {} end
 
---- Implements `prices`.
+--- Implements `prices`, which returns an event's ticket prices, fees and taxes.
 local function prices(tx, req)
     local event = req.event
     if req.staff and not require("engine.price_lists").is_staff(tx.user) then
@@ -22,8 +23,8 @@ return {
         summary = "Show the price list of an event",
         example = "prices 1",
         description = [[Lists the price of one ticket for each seat category and ticket type, and the fees and taxes
-            that apply. `all_in` includes those, and is the price to advertise. These are the prices for a guest without
-            a code. For the exact price of a particular order, use `hold` with `--dry-run`.]],
+            that apply. `all_in` includes the fees and taxes, and is the price to advertise. These are the prices for a
+            guest without a code. For the exact price of a particular order, use `hold` with `--dry-run`.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = { { "staff", "bool", help = "also list the ticket types that only staff can sell" } },
         errors = { NOTFOUND = "The event does not exist.", NOPERM = "`--staff` was given without access `client`." },

@@ -24,7 +24,7 @@ local M = {}
 ---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
 ---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
 
---- The texts of a guest command's form. The shop derives its fields from the command's arguments.
+--- The texts of a guest command's form. The shop derives the form's fields from the command's arguments.
 ---@class GuestForm
 ---@field title? Label The heading. The default is the command's summary.
 ---@field text? Label An introduction below the heading.
@@ -76,7 +76,8 @@ function M.run(tx, req, command, customer)
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
     check_events(tx, req, command, order)
-    -- With an external checkout, sending the contact details is the guest's last request before the payment.
+    -- Required questions must be answered when the guest books the hold or sends contact details. With an external
+    -- checkout, sending those details is the guest's last request before the payment.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
     local response, message, code = command.run(tx, req)
     if completes and message == nil then answers.require_all(tx, order) end
